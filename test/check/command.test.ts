@@ -166,6 +166,6 @@ test('a step is tried only on the rows that still need it, including one for whi
 });
 
 test('the starter matches its own oxbow-app.json, with nothing left unchecked', async () => {
-  expect(await oxbowCheck(join(import.meta.dirname, '../../packages/create-oxbow/template'), 'src/app.ts'))
+  expect(await oxbowCheck(join(import.meta.dirname, '../../packages/create-oxbow/template'), 'src/app/app.ts'))
     .toEqual({ code: 0, out: "'oxbow-app' version 1 matches oxbow-app.json.\n" });
 });

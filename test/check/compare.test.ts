@@ -7,7 +7,7 @@ import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import * as mini from 'zod/mini';
 import { z as zod3 } from 'zod/v3';
-import { base } from '../../packages/create-oxbow/template/src/base.js';
+import { base } from '../../packages/create-oxbow/template/src/app/base.js';
 import { rollbackAdvice } from '../../packages/server/src/cli/check/advice.js';
 import { canonicalSchema } from '../../packages/server/src/cli/check/canonical-schema.js';
 import { describeRows } from '../../packages/server/src/cli/check/describe-schema.js';

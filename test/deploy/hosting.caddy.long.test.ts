@@ -9,7 +9,8 @@ import { freePort, printed } from '../e2e/processes.js';
 import { startMailbox } from '../install/mailbox.js';
 import { INSTALL_MS, root } from '../install/programs.js';
 import {
-  add, createAccount, found, invite, job, mustDownload, mustShow, opened, PASSWORD, PLAN, press, setOffline, shoot,
+  add, createAccount, found, inSettings, invite, job, makeLink, mustDownload, mustShow, opened, PASSWORD, PLAN, press,
+  removeMember, revokeLink, setOffline, shoot,
   submit, titles,
 } from '../install/starter-page.js';
 import { testBackupFaults } from './backup-faults.js';
@@ -77,7 +78,7 @@ async function newMember(name: string, admin: Page): Promise<Page> {
   const page = await signUp(name, await invite(admin));
   await press(page, 'Join');
   await job(page, 'Book the hall').waitFor();
-  await admin.getByRole('list', { name: 'Invitations' }).getByRole('listitem').waitFor({ state: 'detached' });
+  await inSettings(admin, () => admin.getByRole('list', { name: 'Invitations' }).getByRole('listitem').waitFor({ state: 'detached' }));
   return page;
 }
 
@@ -165,14 +166,13 @@ test('accounts, photos and unsent work come back after the machine is lost, also
   await addWithPhoto(ann, 'Book the hall');
   const ben = await newMember('Ben', ann);
   const eve = await newMember('Eve', ann);
-  await press(ann, 'Make a link');
-  const visitor = await newDevice(await ann.getByLabel('Copy the link now').inputValue());
+  const visitor = await newDevice(await makeLink(ann));
   await visitor.getByText('Book the hall').waitFor();
   const chairs = await backUpDuringWrites(ann);
   const copy = await copyAndDrill();
 
   // None of this is in the backup. Ben's last job has not even reached the server.
-  await press(ann, 'Revoke');
+  await revokeLink(ann);
   await visitor.getByRole('heading', { name: ENDED }).waitFor();
   const cid = await newMember('Cid', ann);
   await addWithPhoto(cid, 'Copy the scores');
@@ -180,7 +180,7 @@ test('accounts, photos and unsent work come back after the machine is lost, also
   await add(eve, 'Fetch the ice');
   await job(ann, 'Fetch the ice').waitFor();
   await add(ann, 'Bake a cake');
-  await press(ann, 'Remove Eve');
+  await removeMember(ann, 'Eve');
   await mustShow(ann, 'Ann · Online');
   await setOffline(ben, true);
   await addWithPhoto(ben, 'Hang the lights');
@@ -216,8 +216,7 @@ test('accounts, photos and unsent work come back after the machine is lost, also
   const witness = await signIn('Ann');
   // Ann's own device, which has the revocation, is still away.
   await (await newDevice(visitor.url())).getByRole('heading', { name: ENDED }).waitFor();
-  await press(witness, 'Remove Eve');
-  await witness.getByRole('list', { name: 'Members' }).getByText('Eve').waitFor({ state: 'detached' });
+  await removeMember(witness, 'Eve');
   await mustShow(witness, 'Ann · Online');
   await letInOnly(undefined);
   for (const [index, page] of devices.entries()) await page.goto(urls[index] ?? '');
@@ -280,8 +279,8 @@ test('an app whose share links were removed as the manual says still backs up an
   const app = machine.local('/srv/my-app/app');
   const run = (command: string) => machine.bench.run(app, 'sh', '-ec', `export DATA=../plain BACKUPS=../plain-backups; ${command}`);
   await run('rm -r src/sharing server/share-links.ts');
-  replaceIn(join(app, 'src/base.ts'), /import \{ withShareLinks .*\n/, '');
-  replaceIn(join(app, 'src/base.ts'), 'withShareLinks(', '(');
+  replaceIn(join(app, 'src/app/base.ts'), /import \{ withShareLinks .*\n/, '');
+  replaceIn(join(app, 'src/app/base.ts'), 'withShareLinks(', '(');
   await expect(run('npm run build')).rejects.toThrow(/server\/accounts\.ts.*server\/operate\/restore\.ts/s);
   replaceIn(join(app, 'server/accounts.ts'), /.*(visitorOf|return visitor).*\n/g, '');
   replaceIn(join(app, 'server/operate/restore.ts'), /.*endAllLinksInFolder.*\n/g, '');

@@ -5,7 +5,7 @@
  */
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { build, type BuildOptions, type Loader, type Plugin } from 'esbuild';
 import { onTestFinished } from 'vitest';
 import { compileScript, parse } from 'vue/compiler-sfc';
@@ -36,7 +36,8 @@ export function temporaryFolder(): string {
 /** Returns the project's folder. */
 export function projectOf(recipe: Recipe): string {
   const folder = temporaryFolder();
-  for (const name of ['app.ts', 'base.ts', 'sharing/links.ts']) cpSync(join(STARTER, name), join(folder, name));
+  for (const name of ['app/app.ts', 'sharing/links.ts']) cpSync(join(STARTER, name), join(folder, basename(name)));
+  writeFileSync(join(folder, 'base.ts'), readFileSync(join(STARTER, 'app/base.ts'), 'utf8').replace('../sharing/', './'));
   for (const heading of ['Define a client', 'Other frameworks', recipe]) {
     const section = sections.filter((text) => text.startsWith(`${heading}\n`)).join('');
     if (section === '') throw new Error(`The guides to frameworks have no section "${heading}".`);

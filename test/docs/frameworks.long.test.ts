@@ -10,7 +10,7 @@ import type { Browser } from 'playwright-core';
 import type * as Solid from 'solid-js';
 import ts from 'typescript';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
-import app from '../../packages/create-oxbow/template/src/app.js';
+import app from '../../packages/create-oxbow/template/src/app/app.js';
 import { chromiumFor, launchBrowser, servePage } from '../e2e/browser.js';
 import { bundled, loaded, projectOf, temporaryFolder, type Recipe } from './framework-recipes.js';
 import { quickStartFiles } from './quick-start.js';

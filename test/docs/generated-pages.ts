@@ -1,5 +1,6 @@
 /** The files that are made from the source, each with the function that makes it. */
 import { dashboardJson } from '../monitoring/dashboard.js';
+import { agentsPage } from './agents-page.js';
 import { flagsPage } from './flags-page.js';
 import { llmsPage } from './llms-page.js';
 import { logEventsPage } from './log-events-page.js';
@@ -11,4 +12,5 @@ export const generatedPages: readonly (readonly [page: string, text: () => strin
   ['docs/reference/metrics.md', metricsPage], ['deploy/monitoring/dashboard.json', dashboardJson],
   ['docs/reference/log-events.md', logEventsPage],
   ['packages/server/src/admin/status-page-script.ts', statusScriptModule],
+  ['packages/create-oxbow/template/AGENTS.md', agentsPage],
 ];

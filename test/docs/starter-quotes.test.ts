@@ -16,7 +16,17 @@ test.each(['build/forms', 'build/conflicts', 'build/undo', 'features/guests', 'e
   const quotes = examplesOf(text).flatMap((code) => (QUOTE.test(code) ? [code] : []));
   // app-types.long.test.ts compiles the whole files.
   expect(text.match(/^```tsx?$/gm)).toHaveLength(quotes.length + exampleFilesOf(page).length);
+  mustQuoteStarter(quotes);
+});
 
+test("the guide to backends quotes the starter's handler", () => {
+  const text = readFileSync(join(root, 'docs/backend/backends.md'), 'utf8');
+  const quotes = examplesOf(text).filter((code) => code.startsWith('// From src/'));
+  expect(quotes).toHaveLength(1);
+  mustQuoteStarter(quotes);
+});
+
+function mustQuoteStarter(quotes: readonly string[]): void {
   for (const quote of quotes) {
     const [, file = '', code = ''] = QUOTE.exec(quote) ?? [];
     let rest = unwrapped(readFileSync(join(root, 'packages/create-oxbow/template', file), 'utf8'));
@@ -25,4 +35,4 @@ test.each(['build/forms', 'build/conflicts', 'build/undo', 'features/guests', 'e
       rest = rest.slice(rest.indexOf(part) + part.length);
     }
   }
-});
+}

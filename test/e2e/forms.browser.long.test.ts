@@ -4,15 +4,18 @@
  */
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { foundWorkspace, homeSpace } from '@oxbow/sdk/workspaces';
+import { acceptInvitation, createInvitation, foundWorkspace, homeSpace, workspaceSpace } from '@oxbow/sdk/workspaces';
 import { build } from 'esbuild';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import type starter from '../../packages/create-oxbow/template/src/app.js';
-import { rightsOf, teamSpace } from '../../packages/create-oxbow/template/src/base.js';
+import type starter from '../../packages/create-oxbow/template/src/app/app.js';
+import { rightsOf, teamSpace } from '../../packages/create-oxbow/template/src/app/base.js';
 import { exampleFilesOf, writeExamples } from '../docs/app-guides.js';
 import { root } from '../docs/examples.js';
-import { add, becomeGuest, click, found, job, mustShow, press, pressAndAnswer, setOffline } from '../install/starter-page.js';
+import {
+  add, becomeGuest, click, eachChange, found, inSettings, job, makeLink, mustShow, opened, press, pressAndAnswer, revokeLink,
+  setOffline, titles,
+} from '../install/starter-page.js';
 import { PATIENT, Stage } from '../stage/stage.js';
 import { chromiumFor, launchBrowser, servePage, type PageServer } from './browser.js';
 
@@ -29,25 +32,21 @@ async function bundleStarter(folder: string): Promise<string> {
     expect(source).toContain(from);
     writeFileSync(join(folder, 'src', file), source.replace(from, to));
   }
-  edit('session.ts', "url: '/sync', token: fetchToken", 'url: window.syncUrl, token: (id) => rememberedUser() ? id : fetchToken(id)');
-  edit('List.tsx', 'import { Details }', "import { AutoTitle } from './AutoTitle.tsx';\nimport { Details }");
-  edit('List.tsx', '{due &&', '<AutoTitle team={(window.team = team)} job={job} />{due &&');
-  // "A form that creates a row", with the rule that no two jobs have the same title.
-  edit('app.ts', '    setDone: mutation({', `
+  edit('account/session.ts', "url: '/sync', token: fetchToken", 'url: window.syncUrl, token: (id) => rememberedUser() ? id : fetchToken(id)');
+  edit('app/JobRow.tsx', 'import { Details }', "import { AutoTitle } from './AutoTitle.tsx';\nimport { Details }");
+  edit('app/JobRow.tsx', '{due &&', '<AutoTitle team={(window.team = team)} job={job} />{due &&');
+  // The job's form also creates a job, with the rule that no two have the same title.
+  edit('app/app.ts', '    setDone: mutation({', `
     create: mutation({
-      args: z.object({ id, from: z.object({}), to: Fields }),
-      check: (tx, { to }) => !tx.job.all().some(({ title }) => title === to.title) || reject('listed', 'It is listed.'),
-      apply: (tx, { id, to }) => tx.job.put({ ...to, id, owner: null, rank: place(tx.job, 'byRank', [], { id }) }),
+      args: Fields.extend({ id }),
+      check: (tx, job) => !tx.job.all().some(({ title }) => title === job.title) || reject('listed', 'It is listed.'),
+      apply: (tx, job) => tx.job.put({ ...job, owner: null, rank: place(tx.job, 'byRank', [], job) }),
     }),
     setDone: mutation({`);
-  edit('frame/draft.ts', "['edit']", "['edit', 'create']");
-  edit('List.tsx', '{editId &&', '<button onClick={() => openForm(team, uuid())}>New</button>{editId &&');
-  edit('JobForm.tsx', 'schema: Fields', "schema: Fields, initial: { due: '2030-05-01' }");
-  edit('JobForm.tsx', 'function save() {', `function save() {
-    if (!job) {
-      mutateOrThrow(team, 'create', { id, from: {}, to: draft.parse() });
-      return draft.close();
-    }`);
+  edit('app/forms.ts', "edit: 'edit',", "edit: 'edit', create: 'create',");
+  edit('app/List.tsx', 'mutateOrThrow, ', 'mutateOrThrow, openForm, ');
+  edit('app/List.tsx', '{jobId &&', '<button onClick={() => openForm(team, jobForm, uuid())}>New</button>{jobId &&');
+  edit('app/JobForm.tsx', 'jobForm, id)', "jobForm, id, { due: '2030-05-01' })");
   const worker = join(folder, 'no-worker.js');
   writeFileSync(worker, 'export const useRegisterSW = () => ({ needRefresh: [false] });');
   const { outputFiles } = await build({
@@ -66,7 +65,7 @@ describe.runIf(chromium !== undefined)('the starter', () => {
   beforeAll(async () => {
     folder = writeExamples(exampleFilesOf('build/forms'));
     pages = await servePage(await bundleStarter(folder));
-    ({ default: app } = await import(/* @vite-ignore */ join(folder, 'src/app.ts')) as { default: typeof starter });
+    ({ default: app } = await import(/* @vite-ignore */ join(folder, 'src/app/app.ts')) as { default: typeof starter });
     browser = await launchBrowser(chromium ?? '');
   });
   afterAll(async () => {
@@ -139,7 +138,7 @@ describe.runIf(chromium !== undefined)('the starter', () => {
     await setOffline(page, false);
     await mustShow(page, 'Ann · Online');
 
-    await notices(page).filter({ hasText: 'It is listed.' }).getByRole('button', { name: 'Edit again' }).click();
+    await (await eachChange(page)).filter({ hasText: 'It is listed.' }).getByRole('button', { name: 'Edit again' }).click();
     expect(await title(page).inputValue()).toBe('Cake');
     await title(page).fill('Second cake');
     await press(page, 'Save');
@@ -151,7 +150,7 @@ describe.runIf(chromium !== undefined)('the starter', () => {
   test('keeps the newest typing if an older edit of the row is tried again and refused again', async () => {
     const { page, other } = await start();
     await setOffline(page, true);
-    await page.evaluate("void team.mutate.create({ id: 'new', from: {}, to: { title: 'Cake' } })");
+    await page.evaluate("void team.mutate.create({ id: 'new', title: 'Cake' })");
     await click(page, 'Cake', 'Edit');
     await title(page).fill('Second cake');
     await page.getByLabel('Helper').selectOption('ann');
@@ -161,11 +160,10 @@ describe.runIf(chromium !== undefined)('the starter', () => {
     await mustShow(page, 'Ann · Online');
 
     await page.evaluate('void (window.first = team.conflicts[0].id.seq)');
-    await notices(page).filter({ hasText: 'It is listed.' }).getByRole('button', { name: 'Try again' }).click();
+    await (await eachChange(page)).filter({ hasText: 'It is listed.' }).getByRole('button', { name: 'Try again' }).click();
     await page.waitForFunction('team.conflicts.length === 2 && team.conflicts.every(({ id }) => id.seq !== first)');
-    const ofEdit = notices(page).filter({ hasText: 'The job was removed.' });
-    await ofEdit.getByText('What you entered').click();
-    expect(await ofEdit.locator('details p').textContent()).toBe('title: Second cake, helper: Ann');
+    const ofEdit = (await eachChange(page)).filter({ hasText: 'The job was removed.' });
+    await ofEdit.getByText('title: Second cake, helper: Ann').waitFor();
     await ofEdit.getByRole('button', { name: 'Edit again' }).click();
     expect(await title(page).inputValue()).toBe('Second cake');
   });
@@ -198,8 +196,8 @@ describe.runIf(chromium !== undefined)('the starter', () => {
     await job(page, 'Ice').waitFor();
     // This job is placed behind one that never comes back, so it gets another rank.
     await add(page, 'Cake');
-    await press(page, 'Make a link');
-    await press(page, 'Revoke');
+    await makeLink(page);
+    await revokeLink(page);
     await page.waitForFunction('team.pending().length === 0');
     await mustShow(page, 'Ann · Online');
     replica.goOffline();
@@ -251,18 +249,60 @@ describe.runIf(chromium !== undefined)('the starter', () => {
     expect(await notices(page).count()).toBe(0);
   });
 
-  test('shows a refusal while offline, and not again once the server has confirmed it', async () => {
+  test('says that a change which the device refuses may still be saved, and offers to discard it only once it is not', async () => {
     const { page } = await start();
     await setOffline(page, true);
     await click(page, 'Hall', 'Done');
     await page.evaluate("void team.mutate.take({ id: 'hall' })");
-    await notices(page).getByText('“Hall” is done').waitFor();
-    await press(page, 'Discard the change');
-    await mustShow(page, 'Ann · Offline · 2 pending');
+    await notices(page).getByText('may still be saved when you sync. “Hall” is done').waitFor();
+    expect(await notices(page).getByRole('button').allTextContents()).toEqual(['Hide']);
+    await press(page, 'Hide');
+    await notices(page).waitFor({ state: 'detached' });
     await setOffline(page, false);
-    await mustShow(page, 'Ann · Online');
-    await page.waitForFunction('team.conflicts.length === 0');
+    await notices(page).getByText('Your change was not saved. “Hall” is done').waitFor();
+    await press(page, 'Discard the change');
+    await notices(page).waitFor({ state: 'detached' });
+  });
+
+  test('ignores the second half of a double click, and keeps the text of its one-line form', async () => {
+    const { page, mustEndWith } = await start();
+    await job(page, 'Hall').getByRole('button', { name: 'Take' }).dblclick();
+    await mustEndWith({ owner: 'ann' });
+    await job(page, 'Hall').getByRole('button', { name: 'Done' }).waitFor();
+
+    await page.getByLabel('New job').fill('Half a th');
+    await inSettings(page, () => page.getByRole('heading', { name: 'Members' }).waitFor());
+    expect(await page.getByLabel('New job').inputValue()).toBe('Half a th');
     expect(await notices(page).count()).toBe(0);
+  });
+
+  test('lets a viewer read but not write, and lists the unsent work of a removed member', async () => {
+    const { stage, replica, page, id } = await start();
+    const { code, receipt } = createInvitation(await replica.open(workspaceSpace(id)), 'admin');
+    await receipt.until('committed');
+    const bob = await stage.device('bob');
+    await acceptInvitation(await bob.open(homeSpace('bob')), { code, memberName: 'Bob' }).receipt.until('committed');
+    const people = await bob.open(workspaceSpace(id));
+    await people.read(() => undefined);
+
+    await page.getByLabel('New job').fill('Cake');
+    people.mutate.setRole({ user: 'ann', role: 'viewer' });
+    await job(page, 'Hall').getByRole('button').first().waitFor({ state: 'detached' });
+    const description = (await opened(page, 'Hall')).getByLabel('Description');
+    expect([await description.isEnabled(), await description.isEditable()]).toEqual([true, false]);
+    expect(await page.getByRole('button', { name: 'Add' }).isDisabled()).toBe(true);
+
+    people.mutate.setRole({ user: 'ann', role: 'member' });
+    await job(page, 'Hall').getByRole('button', { name: 'Take' }).waitFor();
+    await setOffline(page, true);
+    await press(page, 'Add');
+    await add(page, 'Music');
+    expect(await titles(page)).toEqual(['Hall', 'Cake', 'Music']);
+    await people.mutate.removeMember({ user: 'ann' }).until('committed');
+    await setOffline(page, false);
+    await notices(page).getByText('2 changes cannot be sent').waitFor();
+    const changes = await eachChange(page);
+    for (const text of ['title: Cake', 'title: Music']) await changes.getByText(text).waitFor();
   });
 
   test('shows a guest a refusal, with what they typed', async () => {
@@ -272,7 +312,7 @@ describe.runIf(chromium !== undefined)('the starter', () => {
     await page.getByLabel('Title of Hall').fill('Typed');
     await notices(page).getByText('What you entered').click();
     await notices(page).getByText('title: Typed').waitFor();
-    await press(page, 'Discard the change');
+    await press(page, 'Hide');
     await page.reload();
     await job(page, 'Hall').waitFor();
     expect(await notices(page).count()).toBe(0);
@@ -305,7 +345,7 @@ describe.runIf(chromium !== undefined)('the starter', () => {
     await other.mutate.edit({ id: 'hall', from: { title: 'Hall' }, to: { title: 'Theirs' } }).until('committed');
     await setOffline(page, false);
     await mustShow(page, 'Ann · Online');
-    await press(page, 'Edit again');
+    await (await eachChange(page)).first().getByRole('button', { name: 'Edit again' }).click();
     await press(page, 'Keep my typing');
     await press(page, 'Save');
     await mustEndWith({ title: 'Town hall' });

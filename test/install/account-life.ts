@@ -6,8 +6,8 @@ import { expect } from 'vitest';
 import { textsIn } from '../spaces/workspace-site.js';
 import { startMailbox } from './mailbox.js';
 import {
-  add, click, createAccount, found, invite, job, mustShow, opened, PASSWORD, press, pressAndAnswer, production,
-  setOffline, shoot, stored, submit, titles, visit, type MadeApp,
+  add, click, createAccount, eachChange, found, inSettings, invite, job, mustShow, opened, openSettings, PASSWORD, press,
+  pressAndAnswer, production, removeMember, setOffline, shoot, stored, submit, titles, visit, type MadeApp,
 } from './starter-page.js';
 
 const ZOLTAN = { name: 'Zoltan Quill', email: 'zoltan.quill@example.com' };
@@ -139,7 +139,7 @@ export async function liveWholeLife(app: MadeApp): Promise<void> {
   await choose(phone, PRIVATE.workspace);
   await job(phone, PRIVATE.job).waitFor();
   await add(phone, 'Never sent');
-  expect(await phone.getByRole('button', { name: 'Delete this workspace' }).isDisabled()).toBe(false);
+  expect(await inSettings(phone, () => phone.getByRole('button', { name: 'Delete this workspace' }).isDisabled())).toBe(false);
   await expect.poll(() => pressAndAnswer(phone, 'Sign out', 'dismiss')).toContain('1 unsent change');
   await pressAndAnswer(phone, 'Sign out', 'accept');
   for (const page of [phone, phonesTab]) await mustHaveHeading(page, 'Sign in');
@@ -174,17 +174,19 @@ export async function liveWholeLife(app: MadeApp): Promise<void> {
   expect(await pressAndAnswer(laptop, 'Delete my account', 'dismiss')).toContain('You will lose 1 unsent change.');
   await laptop.getByRole('link', { name: 'Go back' }).click();
   await ann.reload();
-  await press(ann, `Remove ${ZOLTAN.name}`);
+  await removeMember(ann, ZOLTAN.name);
   await mustShow(ann, 'Ann · Online');
   await setOffline(laptop, false);
   await laptop.getByText('You were removed from “Choir”.').waitFor();
   await laptop.getByText('1 change cannot be sent').waitFor();
+  await (await eachChange(laptop)).getByText('title: Too late').waitFor();
   await shoot(laptop, 'lost-work');
   await pressAndAnswer(laptop, 'Discard', 'accept');
   await mustShow(laptop, `${ZOLTAN.name} · Online`);
 
   // As the only admin he can neither leave nor delete his account. As a viewer he can leave.
   await joinBy(laptop, await invite(ann));
+  for (const page of [ann, laptop]) await openSettings(page);
   await ann.getByLabel(`Role of ${ZOLTAN.name}`).selectOption('admin');
   await ann.getByLabel('Role of Ann').selectOption('member');
   await laptop.getByText('To leave, first make another member an admin.').waitFor();
@@ -195,6 +197,7 @@ export async function liveWholeLife(app: MadeApp): Promise<void> {
   await laptop.getByText('Nobody else manages “Chamber choir”.').waitFor();
   await shoot(laptop, 'account');
   await laptop.getByRole('link', { name: 'Go back' }).click();
+  await openSettings(laptop);
   await laptop.getByLabel('Role of Ann').selectOption('admin');
   await shoot(laptop, 'settings');
   await laptop.getByLabel(`Role of ${ZOLTAN.name}`).selectOption('viewer');
@@ -206,6 +209,7 @@ export async function liveWholeLife(app: MadeApp): Promise<void> {
   await found(ann, 'Picnic');
   await add(ann, 'Pack the basket');
   await joinBy(laptop, await invite(ann));
+  await openSettings(ann);
   await pressAndAnswer(ann, 'Delete this workspace', 'accept');
   await laptop.getByText('“Picnic” was deleted.').waitFor();
   await expect.poll(() => textsIn(DATA, ['Pack the basket']), PATIENT).toEqual([]);

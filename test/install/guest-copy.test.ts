@@ -9,8 +9,8 @@ import { files } from '@oxbow/sdk/files';
 import { openText, textOf } from '@oxbow/sdk/text';
 import { foundWorkspace, homeSpace, workspaceSpace } from '@oxbow/sdk/workspaces';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import app from '../../packages/create-oxbow/template/src/app.js';
-import { rightsOf, teamSpace } from '../../packages/create-oxbow/template/src/base.js';
+import app from '../../packages/create-oxbow/template/src/app/app.js';
+import { rightsOf, teamSpace } from '../../packages/create-oxbow/template/src/app/base.js';
 import { PATIENT, Stage } from '../stage/stage.js';
 
 // The types of these modules need packages that only an app from the template has.
@@ -47,6 +47,7 @@ async function start(changeMore = async (_guest: Awaited<ReturnType<typeof openG
     text.close();
   }
   team.mutate.edit({ id: 'hall', from: {}, to: { due: '2030-05-01', helper: 'guest' } });
+  team.mutate.addShift({ id: 'early', job: 'hall', hours: 2, days: ['Sat'] });
   team.mutate.setDone({ id: 'hall', isDone: true });
   await changeMore(guest);
   await guest.close();
@@ -93,6 +94,7 @@ test('a copy that is stopped again and again is finished later, and adds each pa
   const jobs = await team.read((tx) => tx.job.index('byRank').all().map((job) => ({ ...job, text: textOf(tx.description, job.id) })));
   expect(jobs).toMatchObject([{ id: 'cake', owner: null, text: NOTES }, { id: 'hall', owner: 'ann', text: NOTES }]);
   expect(jobs[1]).toMatchObject({ due: '2030-05-01', helper: 'ann', isDone: true });
+  expect(team.query((tx) => tx.shift.all())).toEqual([{ id: 'early', job: 'hall', hours: 2, days: ['Sat'] }]);
   expect(await files(team).bytes(jobs[1]?.attachment?.file ?? '')).toEqual(PHOTO);
 });
 

@@ -4,7 +4,7 @@ import type { BrowserContext, Page } from 'playwright-core';
 import { expect } from 'vitest';
 import { textsIn } from '../spaces/workspace-site.js';
 import {
-  add, becomeGuest, click, job, mustDownload, mustShow, opened, PASSWORD, PLAN, press, pressAndAnswer, production,
+  add, becomeGuest, click, inSettings, job, mustDownload, mustShow, opened, PASSWORD, PLAN, press, pressAndAnswer, production,
   shoot, stored, submit, titles, visit, type MadeApp,
 } from './starter-page.js';
 
@@ -63,7 +63,7 @@ export async function liveAsGuests(app: MadeApp): Promise<void> {
   await server.stop();
   await ann.reload();
   await work(ann, 'Bake a cake');
-  await press(ann, 'Remove Book the hall');
+  await click(ann, 'Book the hall', 'Remove');
   await expect.poll(() => titles(ann)).toEqual(['Bake a cake']);
   await shoot(ann, 'guest');
   await press(ann, 'Undo');
@@ -116,12 +116,14 @@ async function signInAndCloseEarly({ browser }: MadeApp, origin: string, laptop:
   const first = await visit(browser, origin);
   const phone = first.context();
   await becomeGuest(first);
-  await first.getByLabel('Name of the workspace').fill('On the train');
-  await press(first, 'Rename');
+  await inSettings(first, async () => {
+    await first.getByLabel('Name of the workspace').fill('On the train');
+    await press(first, 'Rename');
+  });
   const jobs = ['Buy candles', 'Call the band'];
   for (const title of jobs) await work(first, title);
   await add(first, 'A mistake');
-  await press(first, 'Remove A mistake');
+  await click(first, 'A mistake', 'Remove');
   await follow(first, 'Sign in');
   await withholdTokens(first);
   await submit(first, 'ann@example.com', 'Sign in');

@@ -8,8 +8,8 @@ import { chromiumFor, launchBrowser } from '../e2e/browser.js';
 import { freePort, printed } from '../e2e/processes.js';
 import { root, Workbench } from './programs.js';
 import {
-  accept, add, becomeGuest, click, found, invite, job, mustDownload, mustShow, opened, PASSWORD, PLAN, press,
-  pressAndAnswer, production, setOffline, shoot, signUp, signUpByPrintedLink, stored, submit, titles, visit, type MadeApp,
+  accept, add, becomeGuest, click, found, inSettings, invite, job, member, mustDownload, mustShow, opened, PASSWORD, PLAN, press,
+  pressAndAnswer, production, removeMember, setOffline, shoot, signUp, signUpByPrintedLink, stored, submit, titles, visit, type MadeApp,
 } from './starter-page.js';
 
 const chromium = chromiumFor('the app that create-oxbow makes');
@@ -64,8 +64,8 @@ async function develop({ bench, browser, folder, manager }: MadeApp): Promise<vo
 
   const reloaded = ann.waitForEvent('load');
   const undo = [
-    edit(folder, 'server/backend.ts', 'Announcement:', 'Hear ye:'),
-    edit(folder, 'src/app.ts', '{ ...job, owner: null', '{ ...job, title: job.title.toUpperCase(), owner: null'),
+    edit(folder, 'src/app/tasks.ts', 'Announcement:', 'Hear ye:'),
+    edit(folder, 'src/app/app.ts', '{ ...job, owner: null', '{ ...job, title: job.title.toUpperCase(), owner: null'),
   ];
   await reloaded;
   await add(ann, 'Bake a cake');
@@ -80,7 +80,7 @@ async function develop({ bench, browser, folder, manager }: MadeApp): Promise<vo
   const cid = await becomeGuest(await visit(browser, origin));
   await add(cid, 'Copy the scores');
   await signUpByPrintedLink(cid, dev.child, 'Cid');
-  await cid.getByRole('list', { name: 'Members' }).getByText('Cid').waitFor();
+  await inSettings(cid, () => member(cid, 'Cid').waitFor());
   await mustShow(cid, 'Cid · Online');
   expect(await titles(cid)).toEqual(['COPY THE SCORES']);
   await mustHideWhoHasAccount(origin, 'cid@example.com');
@@ -120,7 +120,7 @@ async function produce(app: MadeApp): Promise<void> {
   await mustShow(ben, 'Ben · Offline · 4 pending');
   await expect.poll(() => pressAndAnswer(ben, 'Sign out', 'dismiss')).toContain('You will lose 4 unsent changes.');
   await setOffline(ben, true);
-  await ben.getByRole('button', { name: 'Move Hang the lights up' }).click();
+  await click(ben, 'Hang the lights', 'Move up');
   await (await opened(ben, 'Book the hall')).getByLabel('Description').fill('For 40 people. ');
   await click(ann, 'Book the hall', 'Take');
   await (await opened(ann, 'Book the hall')).getByLabel('Description').fill('From six on. ');
@@ -145,7 +145,7 @@ async function produce(app: MadeApp): Promise<void> {
   await shoot(ben, 'member');
   await press(ben, 'Discard the change');
   await invite(ann);
-  await shoot(ann, 'admin');
+  await inSettings(ann, () => shoot(ann, 'admin'));
 
   // A name is no identity, and a link works once.
   const other = await signUp(await visit(app.browser, link), 'Ben', 'another.ben@example.com');
@@ -155,10 +155,10 @@ async function produce(app: MadeApp): Promise<void> {
   await other.getByRole('link', { name: 'Go back' }).click();
   await other.getByRole('heading', { name: 'A new workspace' }).waitFor();
 
-  await ann.getByLabel('Role of Ben').selectOption('viewer');
-  await expect.poll(() => ben.getByLabel('New job').isDisabled()).toBe(true);
+  await inSettings(ann, () => ann.getByLabel('Role of Ben').selectOption('viewer'));
+  await ben.getByLabel('New job').waitFor({ state: 'detached' });
   expect(await stored(ben)).toContain('BAKE A CAKE');
-  await ann.getByRole('button', { name: 'Remove Ben' }).click();
+  await removeMember(ann, 'Ben');
   await ben.getByRole('heading', { name: 'A new workspace' }).waitFor();
   await expect.poll(() => stored(ben)).not.toContain('BAKE A CAKE');
   await ben.getByText('You were removed from “Summer party”.').waitFor();
@@ -196,7 +196,7 @@ export async function produceOn(engine: string, app: MadeApp): Promise<void> {
   await mustDownload(await accept(app.browser, link, 'Ben'), 'Book the hall');
   const again = await visit(app.browser, origin);
   await submit(again, 'ann@example.com', 'Sign in');
-  await again.getByRole('button', { name: 'Give back' }).waitFor();
+  await job(again, 'Book the hall').locator('.tag').getByText('Ann').waitFor();
   expect((await fetch(`${origin}/healthz`)).status).toBe(200);
   expect(existsSync(DATA)).toBe(false);
   await second.stop();
@@ -204,7 +204,7 @@ export async function produceOn(engine: string, app: MadeApp): Promise<void> {
 
 /** Without the check of `take`, the app's own test must find the second owner. */
 export async function fuzzWithoutCheck({ bench, folder, manager }: MadeApp): Promise<void> {
-  const undo = edit(folder, 'src/app.ts', /^ *if \(job\.owner !== null\) .*\n/m, '');
+  const undo = edit(folder, 'src/app/app.ts', /^ *if \(job\.owner !== null\) .*\n/m, '');
   const failure = await bench.run(folder, manager, 'exec', '--', 'vitest', 'run', '-t', 'a job has one owner').then(() => 'It passed.', String);
   undo();
   const steps = new Set(failure.match(/^ +\d+\. \w+: .*/gm));

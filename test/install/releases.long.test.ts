@@ -9,7 +9,7 @@ import { expect, test } from 'vitest';
 import { newWorkplace } from './made-app.js';
 import { INSTALL_MS, root } from './programs.js';
 import {
-  accept, add, click, found, invite, job, mustShow, opened, press, production, setOffline, shoot, signUp, titles, visit,
+  accept, add, click, eachChange, found, invite, job, mustShow, opened, press, production, setOffline, shoot, signUp, titles, visit,
   type MadeApp,
 } from './starter-page.js';
 import { applyEdits, RELEASES } from './starter-releases.js';
@@ -76,7 +76,7 @@ async function shipReleases(app: MadeApp): Promise<void> {
   await mustShow(ann, 'Ann · Online');
   await deploy(1);
   await click(oldTab, 'Hall', 'Take');
-  await job(oldTab, 'Hall').getByText('Give back').waitFor();
+  await job(oldTab, 'Hall').locator('.tag').waitFor();
   await mustShow(oldTab, 'Ann · Online');
 
   // After the rename, pages that would misread the rows no longer offer to edit them.
@@ -105,7 +105,8 @@ async function shipReleases(app: MadeApp): Promise<void> {
   await mustShow(ann, 'Ann · Not syncing · 2 pending');
   await shoot(ann, 'stuck');
   await press(ann, 'Skip');
-  await answer(ann, 'It needs a feature that has been withdrawn', 'Discard the change');
+  const withdrawn = (await eachChange(ann)).filter({ hasText: 'It needs a feature that has been withdrawn' });
+  await withdrawn.getByRole('button', { name: 'Discard the change' }).click();
   await answer(ann, 'The app ran into an error', 'Try again');
   await job(ann, 'Music').waitFor();
   await mustShow(ann, 'Ann · Online');

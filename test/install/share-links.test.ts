@@ -4,8 +4,8 @@ import { acceptInvitation, createInvitation, foundWorkspace, homeSpace, workspac
 import { expect, test } from 'vitest';
 import { endAllLinks, endAllLinksInFolder } from '../../packages/create-oxbow/template/server/share-links.js';
 import { visitorOf } from '../../packages/create-oxbow/template/src/sharing/visitor.js';
-import app from '../../packages/create-oxbow/template/src/app.js';
-import { rightsOf, teamSpace } from '../../packages/create-oxbow/template/src/base.js';
+import app from '../../packages/create-oxbow/template/src/app/app.js';
+import { rightsOf, teamSpace } from '../../packages/create-oxbow/template/src/app/base.js';
 import { visitorId } from '../../packages/create-oxbow/template/src/sharing/code.js';
 import { PATIENT, Stage } from '../stage/stage.js';
 

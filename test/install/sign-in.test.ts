@@ -12,7 +12,7 @@ import { foundWorkspace, homeSpace } from '@oxbow/sdk/workspaces';
 import { createServer, silentLogger } from '@oxbow/server';
 import { exportJWK, generateKeyPair, SignJWT } from 'jose';
 import { expect, onTestFinished, test } from 'vitest';
-import { base, OUTBOX, rightsOf } from '../../packages/create-oxbow/template/src/base.js';
+import { base, OUTBOX, rightsOf } from '../../packages/create-oxbow/template/src/app/base.js';
 import { newProject } from '../dev/project.js';
 
 const app = defineApp({ ...base, version: 1 });

@@ -19,5 +19,5 @@ test("the starter's Vite configuration does not import the app", async () => {
   });
   const files = Object.keys(metafile.inputs);
   expect(files).toContain('server/accounts.ts');
-  expect(files).not.toContain('src/app.ts');
+  expect(files).not.toContain('src/app/app.ts');
 });

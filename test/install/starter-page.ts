@@ -100,10 +100,43 @@ export async function found(page: Page, name: string): Promise<void> {
 
 /** Returns the link when the server has the invitation, and all that came before. */
 export async function invite(page: Page): Promise<string> {
-  await page.getByRole('button', { name: 'Invite' }).click();
-  await page.getByRole('button', { name: 'Revoke' }).waitFor();
-  await mustShow(page, '.* · Online');
-  return page.getByLabel('This link').inputValue();
+  return inSettings(page, async () => {
+    await page.getByRole('button', { name: 'Invite' }).click();
+    await page.getByRole('list', { name: 'Invitations' }).getByRole('button', { name: 'Revoke' }).waitFor();
+    await mustShow(page, '.* · Online');
+    return page.getByLabel('This link').inputValue();
+  });
+}
+
+export const openSettings = (page: Page): Promise<void> => page.getByRole('link', { name: 'Settings', exact: true }).click();
+
+/** Returns to the list of jobs afterwards. */
+export async function inSettings<T>(page: Page, act: () => Promise<T>): Promise<T> {
+  await openSettings(page);
+  const result = await act();
+  await page.getByRole('link', { name: 'Close the settings' }).click();
+  return result;
+}
+
+export const member = (page: Page, name: string): Locator => page.getByRole('list', { name: 'Members' }).getByText(name);
+
+export const removeMember = (page: Page, name: string): Promise<void> => inSettings(page, async () => {
+  await pressAndAnswer(page, `Remove ${name}`, 'accept');
+  await member(page, name).waitFor({ state: 'detached' });
+});
+
+export const makeLink = (page: Page): Promise<string> => inSettings(page, async () => {
+  await press(page, 'Make a link');
+  return page.getByLabel('Copy the link').inputValue();
+});
+
+export const revokeLink = (page: Page): Promise<void> =>
+  inSettings(page, () => page.getByRole('list', { name: 'Links' }).getByRole('button', { name: 'Revoke' }).click());
+
+/** Unfolds the notice about several changes, and returns their entries. */
+export async function eachChange(page: Page): Promise<Locator> {
+  await page.getByText('Show each change').click();
+  return page.locator('.notices .change');
 }
 
 export async function accept(browser: Browser, invitation: string, name: string): Promise<Page> {
@@ -148,7 +181,19 @@ export const stored = (page: Page): Promise<string> => page.evaluate(async () =>
 });
 
 export const job = (page: Page, title: string): Locator => page.getByRole('listitem').filter({ hasText: title });
-export const click = (page: Page, title: string, name: string): Promise<void> => job(page, title).getByRole('button', { name, exact: true }).click();
+
+const BEHIND_MORE = ['Edit', 'New shift', 'Done', 'Give back', 'Move up', 'Remove'];
+
+export async function click(page: Page, title: string, name: string): Promise<void> {
+  const button = job(page, title).getByRole('button', { name, exact: true });
+  if (BEHIND_MORE.includes(name)) {
+    const more = job(page, title).getByRole('button', { name: 'More' });
+    await button.or(more).first().waitFor();
+    if (!await button.isVisible()) await more.click();
+  }
+  await button.click();
+}
+
 export const titles = (page: Page): Promise<string[]> => page.locator('li summary').allTextContents();
 export const mustShow = (page: Page, status: string): Promise<void> =>
   page.getByRole('status').filter({ hasText: new RegExp(`^${status}$`) }).waitFor();

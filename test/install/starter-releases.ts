@@ -11,7 +11,7 @@ const withMutation = (name: string, changes: string): Edit => ['app.ts', '    gi
     }),
     giveBack:`];
 const withButton = (name: string, label: string): Edit =>
-  ['List.tsx', '{owner !== null &&', `<button onClick={() => team.mutate.${name}({ id })}>${label}</button>\n{owner !== null &&`];
+  ['JobRow.tsx', '{owner !== null &&', `<button onClick={() => team.mutate.${name}({ id })}>${label}</button>\n{owner !== null &&`];
 
 export interface StarterRelease {
   readonly edits: readonly Edit[];
@@ -35,9 +35,10 @@ export const RELEASES: readonly StarterRelease[] = [
     edits: [
       ['app.ts', '  title,\n', '  label: title,\n'], ['app.ts', '{ id, title }', '{ id, label: title }'],
       ['app.ts', 'job.title', 'job.label'], ['Details.tsx', 'job.title', 'job.label'],
-      ['List.tsx', 'title: String', 'label: String'], ['List.tsx', 'id, title,', 'id, label: title,'],
+      ['List.tsx', 'title: text', 'label: text'], ['JobRow.tsx', 'id, title,', 'id, label: title,'],
+      ['Shifts.tsx', 'job.title', 'job.label'], ['forms.ts', "'title'", "'label'"],
       ['JobForm.tsx', '{ title, due', '{ label: title, due'], ['JobForm.tsx', "set('title'", "set('label'"],
-      ['JobForm.tsx', '"title" now={job?.title}', '"label" now={job?.label}'], ['guest/copy.ts', 'id, title', 'id, label'],
+      ['JobForm.tsx', '"title" now={job?.title}', '"label" now={job?.label}'], ['copy.ts', 'id, title', 'id, label'],
       ['app.test.ts', 'title:', 'label:'],
     ],
     refusal: "The field 'job.title' is gone",
@@ -66,8 +67,8 @@ const tables =`],
 
 export function applyEdits(folder: string, edits: readonly Edit[]): void {
   for (const [file, from, to] of edits) {
-    const source = readFileSync(join(folder, 'src', file), 'utf8');
+    const source = readFileSync(join(folder, 'src/app', file), 'utf8');
     expect(source).toContain(from);
-    writeFileSync(join(folder, 'src', file), source.replaceAll(from, to));
+    writeFileSync(join(folder, 'src/app', file), source.replaceAll(from, to));
   }
 }

@@ -1,9 +1,12 @@
 /** The starter's mutations that its own tests leave out, to keep those short. */
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { memory, openReplica } from '@oxbow/sdk';
 import { openText, textOf } from '@oxbow/sdk/text';
-import app from '../../packages/create-oxbow/template/src/app.js';
-import { PEOPLE, startTeam } from '../../packages/create-oxbow/template/src/test-team.js';
+import { testServer } from '@oxbow/server/testing';
+import app from '../../packages/create-oxbow/template/src/app/app.js';
+import { rightsOf } from '../../packages/create-oxbow/template/src/app/base.js';
+import { handlersFor } from '../../packages/create-oxbow/template/src/app/tasks.js';
+import { addMembers, PEOPLE, startTeam, TEAM } from '../../packages/create-oxbow/template/src/app/test-team.js';
 
 test('removing a job and undoing that offline keeps what a teammate did meanwhile', async () => {
   const { ann, bob, settle } = await startTeam();
@@ -116,6 +119,35 @@ test('editing a job and undoing that offline keeps the same edit by a teammate',
 
   expect(ann.team.query((tx) => tx.job.get('hall')?.due)).toBe('2030-05-01');
   expect(ann.team.conflicts).toEqual([]);
+});
+
+test('a shift needs a job that is not done, and only an admin deletes it', async () => {
+  const { ann, settle } = await startTeam();
+  const addShift = (id: string, job: string) => ann.team.mutate.addShift({ id, job, hours: 2, days: ['Sat'] });
+  ann.team.mutate.add({ id: 'hall', title: 'Book the hall' });
+  addShift('early', 'hall');
+  const refused = [addShift('stray', 'nothing'), ann.team.mutate.deleteShift({ id: 'early' })];
+  ann.team.mutate.setDone({ id: 'hall', isDone: true });
+  refused.push(addShift('late', 'hall'));
+  await settle();
+
+  expect(refused.map(({ outcome }) => outcome)).toMatchObject([{ code: 'reference-missing' }, { code: 'managers-only' }, { code: 'locked' }]);
+  expect(ann.team.query((tx) => tx.shift.all())).toMatchObject([{ id: 'early' }]);
+});
+
+test('the task that announces a job finds it in a space that the backend has not opened', async () => {
+  const server = await testServer({ app, rights: rightsOf });
+  onTestFinished(server.close);
+  await addMembers(server);
+  const team = await (await server.device('ann')).open(TEAM);
+  for (const id of ['hall', 'cake']) team.mutate.add({ id, title: id });
+  await team.mutate.take({ id: 'hall' }).until('committed');
+
+  const log = vi.spyOn(console, 'log');
+  onTestFinished(() => log.mockRestore());
+  const { announce } = handlersFor(await server.backend());
+  for (const id of ['hall', 'cake']) await announce({ space: TEAM, id });
+  expect(log.mock.calls).toEqual([[`Announcement: the job "hall" in ${TEAM} is taken.`]]);
 });
 
 test('a member changes their own name and nothing else', async () => {

@@ -2,7 +2,7 @@
 import type { Page } from 'playwright-core';
 import { expect } from 'vitest';
 import {
-  accept, add, becomeGuest, click, job, mustShow, press, production, setOffline, shoot, signUp,
+  accept, add, becomeGuest, click, eachChange, invite, job, makeLink, mustShow, press, production, revokeLink, setOffline, shoot, signUp,
   submit, titles, visit, type MadeApp,
 } from './starter-page.js';
 
@@ -24,24 +24,26 @@ export async function workTogether(app: MadeApp): Promise<void> {
   await ann.getByLabel('Helper').selectOption({ label: 'Guest' });
   await shoot(ann, 'form');
   await press(ann, 'Save');
+  await click(ann, 'Music', 'New shift');
+  await ann.getByLabel('Hours').fill('2.5');
+  for (const day of ['Sun', 'Sat']) await ann.getByLabel(day, { exact: true }).check();
+  await shoot(ann, 'shift');
+  await press(ann, 'Save');
   await click(ann, 'Music', 'Done');
   await ann.getByRole('link', { name: 'Sign in' }).click();
   await submit(ann, 'ann@example.com', 'Sign in');
   await press(ann, 'OK');
   await job(ann, 'Hall').getByText('with Ann').waitFor();
   await job(ann, 'Music').getByText('Reopen').waitFor();
+  await job(ann, 'Music').getByText('2.5 h on Sat, Sun').waitFor();
 
-  await press(ann, 'Make a link');
-  const link = await ann.getByLabel('Copy the link').inputValue();
+  const link = await makeLink(ann);
   await mustShow(ann, 'Ann · Online');
   const vic = await visit(browser, link);
   await job(vic, 'Hall').getByText('with Ann').waitFor();
-  expect(await vic.getByLabel('New job').isDisabled()).toBe(true);
+  expect(await vic.getByLabel('New job').count()).toBe(0);
   await vic.evaluate(() => navigator.serviceWorker.ready.then(() => undefined));
-  await press(ann, 'Invite');
-  const invitation = await ann.getByLabel('This link').inputValue();
-  await mustShow(ann, 'Ann · Online');
-  const ben = await accept(browser, invitation, 'Ben');
+  const ben = await accept(browser, await invite(ann), 'Ben');
   await job(ben, 'Cake').waitFor();
 
   // Both go offline. They change the same title, and Ben edits a job that Ann locks.
@@ -58,18 +60,20 @@ export async function workTogether(app: MadeApp): Promise<void> {
   await setOffline(ben, false);
   await mustShow(ben, 'Ben · Online');
   await ben.reload();
-  await expect.poll(() => notices(ben).locator('> span').allTextContents()).toEqual([
-    'Your change was not saved. “Town hall” has changed in the meantime.',
-    'Your change was not saved. “Cake” is done, so reopen it first.',
+  await notices(ben).getByText('2 changes were not saved.').waitFor();
+  const changes = await eachChange(ben);
+  await expect.poll(() => changes.locator('b').allTextContents()).toEqual([
+    '“Town hall” has changed in the meantime.',
+    '“Cake” is done, so reopen it first.',
   ]);
   await shoot(ben, 'refused');
 
-  await notices(ben).first().getByRole('button', { name: 'Edit again' }).click();
+  await changes.first().getByRole('button', { name: 'Edit again' }).click();
   await ben.getByText('In the meantime, this has become Town hall').waitFor();
   await shoot(ben, 'clash');
   await press(ben, 'Keep my typing');
   await press(ben, 'Save');
-  await expect.poll(() => notices(ben).count()).toBe(1);
+  await notices(ben).getByText('Your change was not saved.').waitFor();
   await press(ben, 'Edit again');
   await press(ben, 'Save');
   await ben.locator('form').getByText('“Cake” is done').waitFor();
@@ -87,7 +91,7 @@ export async function workTogether(app: MadeApp): Promise<void> {
   await shoot(vic, 'visit');
   const again = await start();
   for (const page of [ann, vic]) await page.reload();
-  await ann.getByRole('list', { name: 'Links' }).getByRole('button', { name: 'Revoke' }).click();
+  await revokeLink(ann);
   await vic.getByText('This link is not active').waitFor();
   expect(errors).toEqual([]);
   for (const page of [ann, ben, vic]) await page.context().close();

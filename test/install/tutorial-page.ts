@@ -54,7 +54,7 @@ export class TutorialPage {
 }
 
 /** The old lines must occur exactly once, or a reader would not know where the change goes. */
-function withHunk(source: string, hunk: string): string {
+export function withHunk(source: string, hunk: string): string {
   const lines = hunk.trimEnd().split('\n');
   const without = (sign: string): string =>
     `\n${lines.filter((line) => !line.startsWith(sign)).map((line) => line.slice(1)).join('\n')}\n`;

@@ -9,7 +9,7 @@ import { freePort, printed } from '../e2e/processes.js';
 import { newWorkplace } from './made-app.js';
 import { INSTALL_MS, root } from './programs.js';
 import {
-  click, found, invite, job, mustShow, press, production, setOffline, signUpByPrintedLink, stored, submit, visit,
+  click, found, inSettings, invite, job, member, mustShow, press, production, setOffline, signUpByPrintedLink, stored, submit, visit,
   type MadeApp,
 } from './starter-page.js';
 import { TutorialPage } from './tutorial-page.js';
@@ -49,7 +49,7 @@ async function getStarted(): Promise<Reader> {
   await found(ann, 'Summer party');
   const ben = await signUpByPrintedLink(await visit(browser, await invite(ann)), dev.child, 'Ben');
   await press(ben, 'Join');
-  for (const page of [ann, ben]) await page.getByRole('list', { name: 'Members' }).getByText('Ben').waitFor();
+  for (const page of [ann, ben]) await inSettings(page, () => member(page, 'Ben').waitFor());
   return { app: { bench, browser, folder, manager: 'npm' }, tutorial, dev, ann, ben };
 }
 

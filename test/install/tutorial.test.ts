@@ -15,5 +15,5 @@ test('each edit of the tutorial fits exactly one place in the starter', () => {
     if (block.language === 'sh' || block.language === 'text') tutorial.next(block.language);
     else tutorial.edit(block.heading);
   }
-  expect(readFileSync(join(folder, 'src/app.ts'), 'utf8')).toContain('version: 2,');
+  expect(readFileSync(join(folder, 'src/app/app.ts'), 'utf8')).toContain('version: 2,');
 });

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { file, openReplica, server, type Receipt } from '@oxbow/sdk/node';
 import { build } from 'esbuild';
 import { expect, onTestFinished, test } from 'vitest';
-import type starter from '../../packages/create-oxbow/template/src/app.js';
+import type starter from '../../packages/create-oxbow/template/src/app/app.js';
 import { SharedPostgres } from '../../packages/server/src/engine/postgres/testing/shared-postgres.js';
 import { Nodes } from '../cluster/nodes.js';
 import { newProject } from '../dev/project.js';
@@ -20,7 +20,7 @@ async function buildReleases(folder: string): Promise<(version: number) => strin
   cpSync(join(import.meta.dirname, '../../packages/create-oxbow/template/src'), join(folder, 'src'), { recursive: true });
   for (const [at, { edits, cure }] of [{ edits: [], cure: [] }, ...RELEASES].entries()) {
     applyEdits(folder, [...edits, ...cure]);
-    await build({ entryPoints: [join(folder, 'src/app.ts')], outfile: moduleOf(at + 1), bundle: true, format: 'esm', packages: 'external' });
+    await build({ entryPoints: [join(folder, 'src/app/app.ts')], outfile: moduleOf(at + 1), bundle: true, format: 'esm', packages: 'external' });
   }
   return moduleOf;
 }

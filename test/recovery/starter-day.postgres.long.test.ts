@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { teamSpace } from '../../packages/create-oxbow/template/src/base.js';
+import { teamSpace } from '../../packages/create-oxbow/template/src/app/base.js';
 import { PATIENT, SERVER_KINDS } from '../stage/stage.js';
 import { ORDERS, StarterDay } from './starter-day.js';
 

@@ -5,8 +5,8 @@ import { memory, type Replica, type Space } from '@oxbow/sdk/node';
 import { openText } from '@oxbow/sdk/text';
 import { acceptInvitation, createInvitation, foundWorkspace, homeSpace, workspaceSpace } from '@oxbow/sdk/workspaces';
 import { expect } from 'vitest';
-import app from '../../packages/create-oxbow/template/src/app.js';
-import { OUTBOX, rightsOf, teamSpace } from '../../packages/create-oxbow/template/src/base.js';
+import app from '../../packages/create-oxbow/template/src/app/app.js';
+import { OUTBOX, rightsOf, teamSpace } from '../../packages/create-oxbow/template/src/app/base.js';
 import type { BadLink } from '../stage/bad-link.js';
 import { PATIENT, Stage, type ServerKind } from '../stage/stage.js';
 

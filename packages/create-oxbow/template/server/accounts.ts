@@ -4,7 +4,7 @@ import { APIError, betterAuth, type BetterAuthOptions } from 'better-auth';
 import { getMigrations } from 'better-auth/db/migration';
 import { jwt } from 'better-auth/plugins/jwt';
 import { createLocalJWKSet, jwtVerify } from 'jose';
-import { rightsOf } from '../src/base.ts';
+import { rightsOf } from '../src/app/base.ts';
 import { visitorOf } from '../src/sharing/visitor.ts';
 import type { AccountStore } from './account-store.ts';
 import { guestHooks } from './guests.ts';

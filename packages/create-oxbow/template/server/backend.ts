@@ -2,16 +2,9 @@
 import { eraseUser, maintainWorkspaces, work, type ServerAccess } from '@oxbow/sdk/backend';
 import { memory, openReplica, server } from '@oxbow/sdk/node';
 import type { BackendContext } from '@oxbow/server';
-import app from '../src/app.ts';
-import { OUTBOX, ROLES } from '../src/base.ts';
-
-/** The handlers for the tasks in the outbox. If a handler throws, its task is retried. */
-const handlers = {
-  // This is the place to send an email or to call another service.
-  announce({ space, id }: { space: string; id: string }) {
-    console.log(`Announcement: the job ${JSON.stringify(id)} in ${space} is taken.`);
-  },
-};
+import app from '../src/app/app.ts';
+import { OUTBOX, ROLES } from '../src/app/base.ts';
+import { handlersFor } from '../src/app/tasks.ts';
 
 function connect({ url, token }: ServerAccess) {
   return openReplica({
@@ -32,7 +25,7 @@ export default async function backend(context: BackendContext): Promise<void> {
   try {
     const outbox = await replica.open(OUTBOX);
     await Promise.all([
-      work(outbox, handlers, { signal: context.signal }),
+      work(outbox, handlersFor(replica), { signal: context.signal }),
       // This erases deleted workspaces, and keeps each user's list of workspaces up to date.
       maintainWorkspaces(replica, context),
     ]);

@@ -35,7 +35,7 @@ export async function devServers(): Promise<Plugin[]> {
   });
 
   const sync = oxbow({
-    app: './src/app.ts',
+    app: './src/app/app.ts',
     backend: './server/backend.ts',
     data: '.data/sync',
     auth: { authorize },

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createLogger, createServer } from '@oxbow/server';
-import app from '../src/app.ts';
+import app from '../src/app/app.ts';
 import { accountRoutes } from './account-routes.ts';
 import { storeInFolder, storeInPostgres } from './account-store.ts';
 import { openAccounts } from './accounts.ts';

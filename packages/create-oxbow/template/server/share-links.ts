@@ -4,7 +4,7 @@ import type { ServerAccess } from '@oxbow/sdk/backend';
 import { memory, openReplica, server } from '@oxbow/sdk/node';
 import { membersSpaceOf } from '@oxbow/sdk/workspaces';
 import { createLogger, createServer } from '@oxbow/server';
-import app from '../src/app.ts';
+import app from '../src/app/app.ts';
 import { limits } from './limits.ts';
 
 /** A backup has links that were revoked later, so a restore ends them all. Returns their number. */

@@ -1,15 +1,16 @@
 import { createRoot } from 'react-dom/client';
-import { deleteFormerGuest, guestUser } from './guest/guest.ts';
+import { keepFinishingSignOut, openSession, rememberedUser } from './account/session.ts';
+import { orGuest } from './guest/setup.ts';
+import { ignoreDoubleClicks } from './kit/double-click.ts';
 import { Page } from './Page.tsx';
-import { keepFinishingSignOut, openSession, rememberedUser } from './session.ts';
 import './style.css';
 
 const root = createRoot(document.getElementById('root') ?? document.body);
 
 async function start() {
+  ignoreDoubleClicks();
   if (rememberedUser() === null) keepFinishingSignOut();
-  const user = rememberedUser() ?? guestUser();
-  deleteFormerGuest(user).catch(reportError);
+  const user = orGuest(rememberedUser());
   if (user === null) {
     root.render(<Page session={null} />);
   } else {

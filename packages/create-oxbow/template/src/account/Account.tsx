@@ -1,8 +1,8 @@
-import { Card, Form } from '../frame/Form.tsx';
-import { confirmLoss } from '../frame/unsent.ts';
-import { client, signOut, type Session } from '../session.ts';
+import { Card, Form } from '../kit/Form.tsx';
 import { callAuth } from './auth.ts';
 import { PasswordField } from './fields.tsx';
+import { client, signOut, type Session } from './session.ts';
+import { confirmLoss } from './unsent.ts';
 
 export function Account({ session }: { session: Session }) {
   const { name, email } = session.user;

@@ -1,7 +1,7 @@
 /** The screens that email links open. They wait for a click, because mail scanners open links. */
-import { Card, Form } from '../frame/Form.tsx';
-import { navigate, useHash } from '../frame/hash.ts';
-import { Notice } from '../frame/Notice.tsx';
+import { Card, Form } from '../kit/Form.tsx';
+import { navigate, useHash } from '../kit/hash.ts';
+import { Notice } from '../kit/Notice.tsx';
 import { callAuth } from './auth.ts';
 import { PasswordField } from './fields.tsx';
 

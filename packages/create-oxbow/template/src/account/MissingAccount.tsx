@@ -1,8 +1,8 @@
 /** Takes the place of the app while the server does not have the user's account. */
-import { Card, Form } from '../frame/Form.tsx';
-import { navigate } from '../frame/hash.ts';
-import { confirmRemoval, signOut, type User } from '../session.ts';
+import { Card, Form } from '../kit/Form.tsx';
+import { navigate } from '../kit/hash.ts';
 import type { Missing } from './missing.ts';
+import { confirmRemoval, signOut, type User } from './session.ts';
 
 export function MissingAccount({ user, missing }: { user: User; missing: Missing }) {
   async function removeData() {

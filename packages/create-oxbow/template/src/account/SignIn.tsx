@@ -1,11 +1,11 @@
 /** The screens for signing in, creating an account and resetting a password. */
 import { useState } from 'react';
-import { Card, Form, NameField } from '../frame/Form.tsx';
-import { useHash } from '../frame/hash.ts';
-import { client, signIn, type User } from '../session.ts';
+import { Card, Form, NameField } from '../kit/Form.tsx';
+import { useHash } from '../kit/hash.ts';
 import { callAuth, PROOF_HEADER, UnverifiedError } from './auth.ts';
 import { EmailField, PasswordField } from './fields.tsx';
 import { keepInvitation } from './MailLinks.tsx';
+import { client, signIn, type User } from './session.ts';
 
 type Step = 'sign-in' | 'sign-up' | 'create-again' | 'forgot' | 'check-mail';
 

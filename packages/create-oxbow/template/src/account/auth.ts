@@ -1,5 +1,5 @@
 /** The client for the accounts in server/accounts.ts. */
-import type { User } from '../user.ts';
+import type { User } from '../kit/user.ts';
 
 export const PROOF_HEADER = 'x-account-proof';
 

@@ -1,4 +1,4 @@
-import { Field } from '../frame/Form.tsx';
+import { Field } from '../kit/Form.tsx';
 
 /** Pass `fixed` to show an address that the user cannot change. */
 export function EmailField({ fixed }: { fixed?: string }) {

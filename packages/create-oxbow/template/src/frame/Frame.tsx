@@ -3,16 +3,16 @@ import { useHealth, useReplica } from '@oxbow/sdk/react';
 import type { ReactNode } from 'react';
 import { useAccountMissing } from '../account/missing.ts';
 import { MissingAccount } from '../account/MissingAccount.tsx';
+import { client, signOut, type Session } from '../account/session.ts';
 import { isSignInScreen } from '../account/SignIn.tsx';
-import { client, signOut, type Session } from '../session.ts';
-import { ClosedForms } from './ClosedForms.tsx';
-import { Card } from './Form.tsx';
-import { mayLeave, navigate, useHash } from './hash.ts';
+import { unsentOf } from '../account/unsent.ts';
+import { ClosedForms } from '../kit/ClosedForms.tsx';
+import { Card } from '../kit/Form.tsx';
+import { mayLeave, navigate, useHash } from '../kit/hash.ts';
+import { countOf, Notice } from '../kit/Notice.tsx';
 import { Outdated } from './NewVersion.tsx';
-import { countOf, Notice } from './Notice.tsx';
 import { StuckWork, useStall } from './StuckWork.tsx';
 import { UnfinishedWork } from './UnfinishedWork.tsx';
-import { unsentOf } from './unsent.ts';
 
 export function Frame({ session, children }: { session: Session; children: ReactNode }) {
   const replica = useReplica(client, session.user.id);

@@ -2,8 +2,8 @@
 import type { ReplicaHealth } from '@oxbow/sdk';
 import { useHealth } from '@oxbow/sdk/react';
 import { useRegisterSW } from 'virtual:pwa-register/react';
-import type { Session } from '../session.ts';
-import { Notice } from './Notice.tsx';
+import type { Session } from '../account/session.ts';
+import { Notice } from '../kit/Notice.tsx';
 
 const CHECK_EVERY_MS = 5 * 60_000;
 

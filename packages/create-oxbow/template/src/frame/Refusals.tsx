@@ -1,100 +1,152 @@
-/** Shows one notice for each reason why changes were not saved, however many they are. */
-import type { Conflict } from '@oxbow/sdk';
-import { unsavedEdits } from '@oxbow/sdk/forms';
-import { useHealth } from '@oxbow/sdk/react';
-import type { ReactNode } from 'react';
-import type { Session, Space } from '../session.ts';
-import { isEdit, openForm } from './draft.ts';
-import { Entered } from './Entered.tsx';
-import { countOf } from './Notice.tsx';
-import { reasonOf } from './reasons.ts';
-import { codeOf, isConflict, useRefused, type Refused } from './refused.ts';
-import { retryAll } from './RestoredWork.tsx';
-
 /**
- * A faulty release can reject a change with any code, so the user may try again after all but
- * these, for which that would be pointless, overwrite good data, or revive a revoked link.
+ * Tells the user about their changes that did not turn out as they asked. There is one notice for
+ * each kind, however many changes it has, and it unfolds to show each of them.
  */
-const FINAL = ['app-outdated', 'link-ended', 'merged', 'space-deleted', 'too-late'];
+import type { Refusal, RefusalKind, Refusals as Handling } from '@oxbow/sdk/forms';
+import { useRefusals } from '@oxbow/sdk/forms/react';
+import { useLive, useSpace } from '@oxbow/sdk/react';
+import { membersSpaceOf } from '@oxbow/sdk/workspaces';
+import type { ReactNode } from 'react';
+import type { Session, Space } from '../account/session.ts';
+import { FORMS } from '../app/forms.ts';
+import { openForm } from '../kit/forms.ts';
+import { countOf, Unfold } from '../kit/Notice.tsx';
+import { enteredInWords, reasonOf } from '../kit/reasons.ts';
 
-interface RefusalsProps {
-  replica: Session['replica'];
-  space: Space;
-  isLost: boolean;
+/** Sending a share link again after a restore could revive one that was revoked. */
+const OPTIONS = { forms: FORMS, finalCodes: ['link-ended'] };
+
+export function headline(kind: RefusalKind, count: number): string {
+  const changes = countOf(count, 'change');
+  const restored = 'The server was restored from a backup';
+  return {
+    rejected: count === 1 ? 'Your change was not saved.' : `${changes} were not saved.`,
+    merged: `A part of ${changes} of yours may be missing, because somebody else made one too.`,
+    alternative: 'Your first choice was taken, so you got another.',
+    'rolled-back': `${restored} and has lost ${changes} of yours.`,
+    changed: `${restored}, and has saved ${changes} of yours again. The result may be different now, so please check it.`,
+    uncertain: `The server cannot confirm ${changes} of yours. Please check your recent work.`,
+    pending: `${changes} of yours cannot be made right now, but may still be saved when you sync.`,
+    waiting: `The server is getting lost work back. This device keeps ${changes} of yours until earlier work of your teammates has arrived.`,
+    unsendable: `${changes} cannot be sent to a workspace that you can no longer edit.`,
+  }[kind];
 }
 
-export function Refusals({ replica, space, isLost }: RefusalsProps) {
-  const { refused, discard } = useRefused(space, isLost);
-  return [...new Set(refused.map(codeOf))].map((code) => {
-    const changes = refused.filter((change) => codeOf(change) === code);
+interface Place {
+  replica: Session['replica'];
+  /** The name of the space. */
+  name: string;
+}
+
+/** `except` lists the kinds that another notice explains. */
+export function Refusals({ except, ...place }: Place & { except: readonly RefusalKind[] }) {
+  const space = useSpace(place.replica, place.name);
+  const handling = useRefusals(place.replica, space, OPTIONS);
+  const kinds = new Set(handling.list.map(({ kind }) => kind));
+  for (const kind of except) kinds.delete(kind);
+
+  return [...kinds].map((kind) => {
+    const changes = handling.list.filter((change) => change.kind === kind);
+    const only = changes.length === 1 ? changes[0] : undefined;
+    const buttonsFor = (chosen: Refusal[]) => (
+      <Buttons space={space} handling={handling} kind={kind} changes={chosen} />
+    );
     return (
-      <Refusal
-        key={code}
-        space={space}
-        code={code}
-        changes={changes}
-        onRetry={(chosen) => retryAll(withEditsOfSameRows(chosen, refused))}
-        onDiscard={discard}
-      >
-        <Entered replica={replica} space={space} changes={changes} />
-      </Refusal>
+      <div key={kind} role="alert" className="wrapping">
+        <span>
+          {headline(kind, changes.length)} {only && reasonFor(only)}
+        </span>
+        {buttonsFor(changes)}
+        {!only && (
+          <Unfold summary="Show each change">
+            <Changes {...place} changes={changes} buttonsFor={buttonsFor} />
+          </Unfold>
+        )}
+        {only && enteredInWords(only.entered) !== '' && (
+          <Unfold summary="What you entered">
+            <Changes {...place} changes={changes} isBrief />
+          </Unfold>
+        )}
+      </div>
     );
   });
 }
 
-/**
- * The edits of a row must stay in order, even if they were refused for different reasons. If an
- * older one were refused again on its own, its typing would replace the newer typing in the form.
- */
-function withEditsOfSameRows(chosen: readonly Conflict[], refused: readonly Refused[]) {
-  const all = refused.filter(isConflict).filter((one) => !FINAL.includes(codeOf(one)));
-  const wanted = new Set(chosen);
-  for (const { conflicts } of unsavedEdits(all.filter(isEdit))) {
-    if (conflicts.some((one) => wanted.has(one))) conflicts.forEach((one) => wanted.add(one));
-  }
-  return all.filter((one) => wanted.has(one));
+/** Lists what the user can no longer send to a space, so that they can copy it. */
+export function Unsendable(place: Place) {
+  const { list } = useRefusals(place.replica, useSpace(place.replica, place.name));
+  return <Changes {...place} changes={list.filter(({ kind }) => kind === 'unsendable')} />;
 }
 
-interface RefusalProps {
+/** The other kinds may be rejected only for lack of rows on this device, which would mislead. */
+function reasonFor({ kind, rejection }: Refusal): string | undefined {
+  return rejection && (kind === 'rejected' || kind === 'pending') ? reasonOf(rejection) : undefined;
+}
+
+interface ChangesProps extends Place {
+  changes: readonly Refusal[];
+  isBrief?: boolean;
+  buttonsFor?: (chosen: Refusal[]) => ReactNode;
+}
+
+/** A refused change may hold the only copy of what the user wrote. */
+function Changes({ replica, name, changes, isBrief, buttonsFor }: ChangesProps) {
+  // The user's home belongs to no workspace, and has no members.
+  const people = useSpace(replica, name.startsWith('{') ? membersSpaceOf(name) : name);
+  const members = useLive(people, (tx) => tx.member.all());
+  const names = new Map(members.map((member) => [member.user, member.name]));
+  return changes.map((change) => (
+    <div key={change.key} className="change row wrapping">
+      <span>
+        {!isBrief && <b>{reasonFor(change) ?? change.name}</b>}
+        {enteredInWords(change.entered, names)}
+      </span>
+      {buttonsFor?.([change])}
+    </div>
+  ));
+}
+
+interface ButtonsProps {
   space: Space;
-  code: string;
-  changes: readonly Refused[];
-  onRetry: (changes: readonly Conflict[]) => void;
-  onDiscard: (changes: readonly Refused[]) => void;
-  children: ReactNode;
+  handling: Handling;
+  kind: RefusalKind;
+  changes: readonly Refusal[];
 }
 
-function Refusal({ space, code, changes, onRetry, onDiscard, children }: RefusalProps) {
-  const isOnline = useHealth(space, (health) => health.online);
-  const conflicts = changes.filter(isConflict);
-  const isFinal = FINAL.includes(code);
-  const [edit] = isFinal ? [] : unsavedEdits(conflicts.filter(isEdit));
-  // Sent again, an edit of a field that has changed would only be refused again.
-  const retriable = isFinal ? [] : conflicts.filter((one) => !isEdit(one) || code !== 'changed');
+function Buttons({ space, handling, kind, changes }: ButtonsProps) {
   const isOne = changes.length === 1;
   const count = countOf(changes.length, 'change');
-  const reasons = [...new Set(changes.map(explain))];
+  const edit = isOne ? changes[0]?.editable : undefined;
+  // Sent again, an edit of a field that has changed would only be refused again.
+  const retriable = changes.filter(
+    ({ canRetry, editable, rejection }) => canRetry && !(editable && rejection?.code === 'changed'),
+  );
 
-  function discard() {
-    if (isOne || confirm(`Permanently discard ${count}?`)) onDiscard(changes);
+  function retry() {
+    try {
+      handling.retry(retriable);
+    } catch (error) {
+      alert(`That did not work, but your change is kept. (${error})`);
+    }
   }
 
-  return (
-    <div role="alert" className="wrapping">
-      <span>
-        {isOne ? 'Your change was not saved.' : `${count} were not saved.`} {reasons[0]}
-        {reasons.length > 1 && ' The others failed for the same reason.'}
-        {!isOnline && conflicts.length === 0 && ' The server has the last word once you sync.'}
-      </span>
-      {edit && <button onClick={() => openForm(space, edit.id)}>Edit again</button>}
-      {retriable.length > 0 && <button onClick={() => onRetry(retriable)}>Try again</button>}
-      <button onClick={discard}>{isOne ? 'Discard the change' : `Discard ${count}`}</button>
-      {children}
-    </div>
-  );
-}
+  function discard() {
+    if (isOne || confirm(`Permanently discard ${count}?`)) handling.dismiss(changes);
+  }
 
-function explain({ outcome }: Refused): string {
-  if (outcome.kind === 'rejected') return reasonOf(outcome);
-  return 'It was combined with somebody else’s, so a part of it may be missing.';
+  // A pending change is sent whatever the user clicks, so no button may promise to discard it.
+  if (kind === 'pending') return <button onClick={() => handling.hide(changes)}>Hide</button>;
+  if (kind === 'waiting') return null;
+  if (kind !== 'rejected' && kind !== 'rolled-back') {
+    return <button onClick={() => handling.dismiss(changes)}>OK</button>;
+  }
+  return (
+    <>
+      {edit && <button onClick={() => openForm(space, edit.form, edit.id)}>Edit again</button>}
+      {retriable.length > 0 && (
+        <button onClick={retry}>{kind === 'rejected' ? 'Try again' : 'Send again'}</button>
+      )}
+      <button onClick={discard}>{isOne ? 'Discard the change' : `Discard ${count}`}</button>
+    </>
+  );
 }

@@ -1,10 +1,10 @@
 /** Explains why changes don't sync although the server can be reached. */
 import type { UnfinishedSpace } from '@oxbow/sdk';
 import { useHealth, useUnfinished } from '@oxbow/sdk/react';
-import type { Session } from '../session.ts';
+import type { Session } from '../account/session.ts';
+import { countOf, Notice } from '../kit/Notice.tsx';
 import { isAheadOfServer } from './NewVersion.tsx';
-import { countOf, Notice } from './Notice.tsx';
-import { isRecovering } from './RestoredWork.tsx';
+import { isRecovering } from './UnfinishedWork.tsx';
 
 /** Returns undefined if all is well, or if the device is simply offline. */
 export function useStall({ replica, home }: Session) {

@@ -1,23 +1,22 @@
 /** Tells the user about changes that did not go as planned, in any workspace, open or not. */
 import type { UnfinishedSpace } from '@oxbow/sdk';
-import { useConflicts, useSpace, useUnfinished } from '@oxbow/sdk/react';
+import { useUnfinished } from '@oxbow/sdk/react';
 import { workspaceSpace } from '@oxbow/sdk/workspaces';
 import { Suspense } from 'react';
-import { teamSpace } from '../base.ts';
-import type { Session } from '../session.ts';
-import { useShownWorkspace } from '../workspaces/shown.ts';
-import { ClosedForms } from './ClosedForms.tsx';
-import { Entered } from './Entered.tsx';
-import { countOf, Notice } from './Notice.tsx';
-import { Refusals } from './Refusals.tsx';
-import { cameBackChanged, isRecovering, isUncertain } from './RestoredWork.tsx';
-import { CameBack, Recovering, RolledBack, Uncertain } from './RestoredWork.tsx';
+import type { Session } from '../account/session.ts';
+import { teamSpace } from '../app/base.ts';
+import { ClosedForms } from '../kit/ClosedForms.tsx';
+import { countOf, Unfold } from '../kit/Notice.tsx';
+import { headline, Refusals, Unsendable } from './Refusals.tsx';
+import { useShownWorkspace } from './shown.ts';
 
-type Replica = Session['replica'];
+export const isRecovering = ({ stalled }: UnfinishedSpace) => stalled?.code === 'recovery-waits';
 
 export function UnfinishedWork({ session: { replica, home } }: { session: Session }) {
-  const spaces = useUnfinished(replica) ?? [];
+  const spaces = useUnfinished(replica);
   const lost = spaces.filter(({ lost }) => lost);
+  const recovering = spaces.filter((space) => isRecovering(space) && !space.lost);
+  const waiting = recovering.reduce((sum, { pending }) => sum + pending, 0);
   const { shown } = useShownWorkspace(home);
   // A change that the device refuses is no conflict yet, so also watch where the user is working.
   const watched = new Set([
@@ -30,58 +29,42 @@ export function UnfinishedWork({ session: { replica, home } }: { session: Sessio
       <ClosedForms />
       {[...watched].map((name) => (
         <Suspense key={name}>
-          <Conflicts
+          <Refusals
             replica={replica}
             name={name}
-            isLost={lost.some(({ space }) => space === name)}
+            except={waiting > 0 ? ['unsendable', 'waiting'] : ['unsendable']}
           />
         </Suspense>
       ))}
-      <Recovering spaces={spaces.filter((space) => isRecovering(space) && !space.lost)} />
+      {waiting > 0 && <p role="alert">{headline('waiting', waiting)}</p>}
       {lost.length > 0 && <LostWork replica={replica} lost={lost} />}
     </div>
   );
 }
 
-function Conflicts({ replica, name, isLost }: { replica: Replica; name: string; isLost: boolean }) {
-  const space = useSpace(replica, name);
-  const conflicts = useConflicts(space);
-  const gotAnother = conflicts.filter(({ outcome }) => outcome.kind === 'alternative');
-  const cameBack = conflicts.filter(cameBackChanged);
-  const uncertain = conflicts.filter((one) => isUncertain(one.outcome) && !cameBackChanged(one));
-  return (
-    <>
-      <RolledBack changes={conflicts.filter(({ outcome }) => outcome.kind === 'rolled-back')} />
-      <CameBack changes={cameBack}>
-        <Entered replica={replica} space={space} changes={cameBack} />
-      </CameBack>
-      <Uncertain changes={uncertain} />
-      {gotAnother.length > 0 && (
-        <Notice onClick={() => gotAnother.forEach((change) => change.dismiss())}>
-          Your first choice was taken, so you got another.
-        </Notice>
-      )}
-      <Refusals replica={replica} space={space} isLost={isLost} />
-    </>
-  );
-}
-
 /** These changes stay pending forever unless the user regains access. */
-function LostWork({ replica, lost }: { replica: Replica; lost: UnfinishedSpace[] }) {
+function LostWork({ replica, lost }: { replica: Session['replica']; lost: UnfinishedSpace[] }) {
   const count = lost.reduce((sum, { pending, files }) => sum + pending + files, 0);
-  const changes = countOf(count, 'change');
 
   function discard() {
-    if (!confirm(`Permanently discard ${changes}?`)) return;
+    if (!confirm(`Permanently discard ${countOf(count, 'change')}?`)) return;
     const discarded = lost.map(({ space }) => replica.discard(space));
     Promise.all(discarded).catch((error: Error) => alert(error.message));
   }
 
   return (
-    <Notice button="Discard" onClick={discard}>
-      {changes} cannot be sent to a workspace that you can no longer edit.
-      {lost.some(isRecovering) &&
-        ' The server is getting lost work back, so wait: your access may return.'}
-    </Notice>
+    <div role="alert" className="wrapping">
+      <span>
+        {headline('unsendable', count)}
+        {lost.some(isRecovering) &&
+          ' The server is getting lost work back, so wait: your access may return.'}
+      </span>
+      <button onClick={discard}>Discard</button>
+      <Unfold summary="Show each change">
+        {lost.map(({ space }) => (
+          <Unsendable key={space} replica={replica} name={space} />
+        ))}
+      </Unfold>
+    </div>
   );
 }

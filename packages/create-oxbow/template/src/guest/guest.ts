@@ -3,8 +3,8 @@
  * stays in this browser, and server/guests.ts gives that ID to the account that they create.
  */
 import { destroyStorage, indexedDb } from '@oxbow/sdk';
-import app from '../app.ts';
-import type { User } from '../user.ts';
+import app from '../app/app.ts';
+import type { User } from '../kit/user.ts';
 
 export const GUEST_KEY = 'oxbow-app-guest';
 /** Stores the ID of a guest whose store has not been deleted yet. */

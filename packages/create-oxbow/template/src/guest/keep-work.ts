@@ -4,10 +4,10 @@
  */
 import { openReplica } from '@oxbow/sdk';
 import { homeSpace, workspaceId, workspaceSpace, type WorkspaceRow } from '@oxbow/sdk/workspaces';
-import app from '../app.ts';
-import { base, teamSpace } from '../base.ts';
-import type { Session, Space } from '../session.ts';
-import { COPIED_TABLES, copyRows } from './copy.ts';
+import type { Session, Space } from '../account/session.ts';
+import app from '../app/app.ts';
+import { base, teamSpace } from '../app/base.ts';
+import { COPIED_TABLES, copyRows } from '../app/copy.ts';
 import { deleteFormerGuest, endGuest, storageOf, storedGuest, type Guest } from './guest.ts';
 
 type Replica = Session['replica'];
@@ -48,7 +48,7 @@ async function copyWorkspaces(guest: Guest, session: Session): Promise<void> {
       const copied = teams.includes(name) ? COPIED_TABLES : [];
       const used = await withSpace(old, name, usedTables);
       const missed = used.find((table) => !copied.includes(table));
-      if (missed) throw new Error(`src/guest/copy.ts does not copy the table “${missed}”.`);
+      if (missed) throw new Error(`src/app/copy.ts does not copy the table “${missed}”.`);
     }
     for (const workspace of workspaces) {
       await withSpace(old, teamSpace(workspace.id), (from) =>
@@ -83,7 +83,7 @@ async function copyWorkspace(workspace: WorkspaceRow, from: Space, guest: Guest,
     const stale = usedTables(to).find((name) =>
       to.query((tx) => mentions(tx[name].all(), guest.id)),
     );
-    if (stale) throw new Error(`src/guest/copy.ts leaves the guest’s ID in the table “${stale}”.`);
+    if (stale) throw new Error(`src/app/copy.ts leaves the guest’s ID in the table “${stale}”.`);
   });
 }
 

@@ -1,28 +1,33 @@
 /** What a guest sees before, during and after their trial. */
 import { useHealth } from '@oxbow/sdk/react';
-import { useEffect, useState, type ReactNode } from 'react';
+import { useEffect, useState } from 'react';
+import type { Session } from '../account/session.ts';
 import { SignIn } from '../account/SignIn.tsx';
-import { Form } from '../frame/Form.tsx';
-import { restart, useHash } from '../frame/hash.ts';
-import { Notice } from '../frame/Notice.tsx';
 import { UnfinishedWork } from '../frame/UnfinishedWork.tsx';
-import type { Session } from '../session.ts';
+import { Form } from '../kit/Form.tsx';
+import { restart, useHash } from '../kit/hash.ts';
+import { Notice } from '../kit/Notice.tsx';
+import { Workspaces } from '../workspaces/Workspaces.tsx';
 import { endGuest, hasGuestWork, storedGuest } from './guest.ts';
 
 const RETRY_MS = 2_000;
 
 export function TryAsGuest() {
+  // Joining a workspace takes an account.
+  const isInvited = useHash('invitation') !== null;
+
   async function start() {
     const { becomeGuest } = await import('./start.ts');
     await becomeGuest();
     restart();
   }
 
+  if (isInvited) return null;
   return <Form button="Try it without an account" onSubmit={start} />;
 }
 
 /** Takes the place of Frame.tsx, because a guest has no connection and no account. */
-export function GuestFrame({ session, children }: { session: Session; children: ReactNode }) {
+export function GuestScreen({ session }: { session: Session }) {
   const screen = useHash('screen');
   const isInvited = useHash('invitation') !== null;
   const comesFromMail = useHash('done') !== null;
@@ -59,7 +64,7 @@ export function GuestFrame({ session, children }: { session: Session; children: 
         <p role="alert">This device cannot save your changes. Create an account to keep them.</p>
       )}
       <UnfinishedWork session={session} />
-      {children}
+      <Workspaces session={session} />
     </>
   );
 }

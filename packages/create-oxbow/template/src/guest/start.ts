@@ -3,7 +3,7 @@ import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js';
 import { foundWorkspace, homeSpace } from '@oxbow/sdk/workspaces';
 import { v4 as uuid } from 'uuid';
-import { client } from '../session.ts';
+import { client } from '../account/session.ts';
 import { storedGuest, storeGuest } from './guest.ts';
 
 export async function becomeGuest(): Promise<void> {

@@ -2,10 +2,10 @@
 import { useLive } from '@oxbow/sdk/react';
 import { useState } from 'react';
 import { v4 as uuid } from 'uuid';
-import { ROLES } from '../base.ts';
-import { Form } from '../frame/Form.tsx';
-import { mutateOrThrow } from '../frame/reasons.ts';
-import type { Space, User } from '../session.ts';
+import type { Space, User } from '../account/session.ts';
+import { ROLES } from '../app/base.ts';
+import { Form } from '../kit/Form.tsx';
+import { mutateOrThrow } from '../kit/forms.ts';
 
 export function ShareLinks({ people, user }: { people: Space; user: User }) {
   const members = useLive(people, (tx) => tx.member.all());
@@ -13,7 +13,7 @@ export function ShareLinks({ people, user }: { people: Space; user: User }) {
   const links = useLive(people, (tx) => tx.shareLink.all());
   const synced = useLive(people, (tx) => tx.shareLink.all(), [], { view: 'committed' });
   const [made, setMade] = useState<{ id: string; url: string }>();
-  if (user.isGuest || !admins.some((admin) => admin.user === user.id)) return null;
+  if (!admins.some((admin) => admin.user === user.id)) return null;
 
   async function make() {
     // The first screen does not need the hash function, so it loads now.

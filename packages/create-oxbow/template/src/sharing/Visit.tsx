@@ -2,12 +2,12 @@
 import { defineClient } from '@oxbow/sdk';
 import { useHealth, useLive, useReplica, useSpace } from '@oxbow/sdk/react';
 import { workspaceSpace } from '@oxbow/sdk/workspaces';
-import app from '../app.ts';
-import { teamSpace } from '../base.ts';
-import { Card } from '../frame/Form.tsx';
-import { navigate } from '../frame/hash.ts';
+import app from '../app/app.ts';
+import { teamSpace } from '../app/base.ts';
 import { loadDeployedVersion } from '../frame/NewVersion.tsx';
-import { Notice } from '../frame/Notice.tsx';
+import { Card } from '../kit/Form.tsx';
+import { navigate } from '../kit/hash.ts';
+import { Notice } from '../kit/Notice.tsx';
 import { Content } from '../workspaces/Content.tsx';
 import { readCode, TOKEN_PREFIX } from './code.ts';
 

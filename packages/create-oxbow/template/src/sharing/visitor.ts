@@ -3,7 +3,7 @@
  * import app.ts, or Vite would restart whenever you save the app.
  */
 import { workspaceSpace } from '@oxbow/sdk/workspaces';
-import { teamSpace } from '../base.ts';
+import { teamSpace } from '../app/base.ts';
 import { readCode, TOKEN_PREFIX } from './code.ts';
 
 /** Returns undefined for other tokens. The app's `access` rule decides whether the link works. */

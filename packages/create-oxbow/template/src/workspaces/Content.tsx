@@ -1,9 +1,10 @@
 /** The app's own screens in a workspace, for its members and for the visitors of a link. */
 import { useHealth, useLive } from '@oxbow/sdk/react';
 import { useState } from 'react';
-import { List } from '../List.tsx';
-import type { ScreenProps } from '../screen.ts';
-import type { Space, User } from '../session.ts';
+import type { Space, User } from '../account/session.ts';
+import { List } from '../app/List.tsx';
+import type { ScreenProps } from '../app/screen.ts';
+import { useStanding } from './roles.tsx';
 
 interface ContentProps {
   people: Space;
@@ -14,6 +15,7 @@ interface ContentProps {
 
 export function Content({ people, team, user, isReadOnly }: ContentProps) {
   const members = useLive(people, (tx) => tx.member.all());
+  const { isAdmin } = useStanding(people, user);
   const { loaded, loading } = useHealth(team);
   // A workspace that was created here and has not synced yet has no rows to wait for.
   const [isNew] = useState(!people.health.loaded);
@@ -26,15 +28,15 @@ export function Content({ people, team, user, isReadOnly }: ContentProps) {
   }
 
   if (!hasWaited) return <p className="hint">Loading…</p>;
-  const screen: ScreenProps = { team, user, members, nameOf };
+  const screen: ScreenProps = { team, user, members, nameOf, isAdmin, isReadOnly };
   return (
-    <fieldset disabled={isReadOnly}>
+    <>
       {!loaded && !isNew && (
         <p className="hint">
           This workspace has not finished loading, so something may be missing.
         </p>
       )}
       <List {...screen} />
-    </fieldset>
+    </>
   );
 }

@@ -1,9 +1,9 @@
 /** The screen that an invitation link opens. */
 import { useHealth } from '@oxbow/sdk/react';
 import { acceptInvitation } from '@oxbow/sdk/workspaces';
-import { Card, Form } from '../frame/Form.tsx';
-import { navigate } from '../frame/hash.ts';
-import type { Session } from '../session.ts';
+import type { Session } from '../account/session.ts';
+import { Card, Form } from '../kit/Form.tsx';
+import { navigate } from '../kit/hash.ts';
 
 export function Invitation({ session, code }: { session: Session; code: string }) {
   const { home, user } = session;

@@ -2,8 +2,8 @@
 import { useLive } from '@oxbow/sdk/react';
 import { createInvitation, type MemberRow } from '@oxbow/sdk/workspaces';
 import { useState } from 'react';
-import type { Role } from '../base.ts';
-import type { Space, User } from '../session.ts';
+import type { Space, User } from '../account/session.ts';
+import type { Role } from '../app/base.ts';
 import { RoleSelect, useStanding } from './roles.tsx';
 
 export function Members({ people, user }: { people: Space; user: User }) {
@@ -42,14 +42,17 @@ function Membership({ people, user, member }: MembershipProps) {
     else people.mutate.setRole({ user: member.user, role });
   }
 
+  function remove() {
+    if (confirm(`Remove ${member.name}? They will need a new link to return.`)) {
+      people.mutate.removeMember({ user: member.user });
+    }
+  }
+
   return (
     <>
       <RoleSelect aria-label={`Role of ${member.name}`} value={member.role} onChoose={choose} />
       {!isMe && (
-        <button
-          aria-label={`Remove ${member.name}`}
-          onClick={() => people.mutate.removeMember({ user: member.user })}
-        >
+        <button aria-label={`Remove ${member.name}`} onClick={remove}>
           ×
         </button>
       )}

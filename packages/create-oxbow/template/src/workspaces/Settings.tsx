@@ -1,7 +1,7 @@
 /** The settings for renaming, leaving and deleting a workspace. */
 import { renameWorkspace, type WorkspaceRow } from '@oxbow/sdk/workspaces';
-import { Form, NameField } from '../frame/Form.tsx';
-import type { Session, Space } from '../session.ts';
+import type { Session, Space } from '../account/session.ts';
+import { Form, NameField } from '../kit/Form.tsx';
 import { useStanding } from './roles.tsx';
 
 interface SettingsProps {
@@ -32,7 +32,7 @@ export function Settings({ session, workspace, people }: SettingsProps) {
 
   return (
     <section>
-      <h2>Settings</h2>
+      <h2>This workspace</h2>
       {isAdmin && (
         <Form key={workspace.name} button="Rename" onSubmit={rename}>
           <NameField label="Name of the workspace" defaultValue={workspace.name} />

@@ -1,16 +1,26 @@
 /** One workspace. It has two spaces: `people` for its members, and `team` for the app's rows. */
 import { useHealth, useLive, useRight, useSpace } from '@oxbow/sdk/react';
 import { workspaceSpace, type WorkspaceRow } from '@oxbow/sdk/workspaces';
-import { teamSpace } from '../base.ts';
+import type { ComponentType } from 'react';
+import type { Session, Space, User } from '../account/session.ts';
+import { teamSpace } from '../app/base.ts';
 import { Outdated } from '../frame/NewVersion.tsx';
-import { Notice } from '../frame/Notice.tsx';
-import type { Session } from '../session.ts';
-import { ShareLinks } from '../sharing/ShareLinks.tsx';
+import { Notice } from '../kit/Notice.tsx';
 import { Content } from './Content.tsx';
 import { Members } from './Members.tsx';
 import { Settings } from './Settings.tsx';
 
-export function Workspace({ session, workspace }: { session: Session; workspace: WorkspaceRow }) {
+/** A section that Page.tsx adds to the settings. */
+export type Sharing = ComponentType<{ people: Space; user: User }>;
+
+interface WorkspaceProps {
+  session: Session;
+  workspace: WorkspaceRow;
+  isInSettings: boolean;
+  Sharing?: Sharing;
+}
+
+export function Workspace({ session, workspace, isInSettings, Sharing }: WorkspaceProps) {
   const { replica, home, user } = session;
   const people = useSpace(replica, workspaceSpace(workspace.id));
   const team = useSpace(replica, teamSpace(workspace.id));
@@ -39,15 +49,17 @@ export function Workspace({ session, workspace }: { session: Session; workspace:
       </p>
     );
   }
+  if (!isInSettings)
+    return <Content people={people} team={team} user={user} isReadOnly={isReadOnly} />;
   return (
     <>
-      <Content people={people} team={team} user={user} isReadOnly={isReadOnly} />
+      <h1>Settings</h1>
       {user.isGuest ? (
         <p className="hint">Create an account to invite others, and to keep your work safe.</p>
       ) : (
         <Members people={people} user={user} />
       )}
-      <ShareLinks people={people} user={user} />
+      {Sharing && <Sharing people={people} user={user} />}
       <Settings session={session} workspace={workspace} people={people} />
     </>
   );

@@ -2,15 +2,18 @@
 import { useHealth, useLive } from '@oxbow/sdk/react';
 import { foundWorkspace } from '@oxbow/sdk/workspaces';
 import { Suspense, useState } from 'react';
-import { Card, Form, NameField } from '../frame/Form.tsx';
-import { navigate } from '../frame/hash.ts';
-import { Notice } from '../frame/Notice.tsx';
-import type { Session, Space } from '../session.ts';
-import { NEW, useShownWorkspace } from './shown.ts';
-import { Workspace } from './Workspace.tsx';
+import type { Session, Space } from '../account/session.ts';
+import { NEW, useShownWorkspace } from '../frame/shown.ts';
+import { Card, Form, NameField } from '../kit/Form.tsx';
+import { navigate, useHash } from '../kit/hash.ts';
+import { Notice } from '../kit/Notice.tsx';
+import { Workspace, type Sharing } from './Workspace.tsx';
 
-export function Workspaces({ session }: { session: Session }) {
+export function Workspaces({ session, Sharing }: { session: Session; Sharing?: Sharing }) {
   const { workspaces, shown } = useShownWorkspace(session.home);
+  // Once a workspace is gone, the settings of another must not take the place of its own.
+  const isWanted = useHash('workspace') === shown?.id;
+  const isInSettings = useHash('screen') === 'settings' && isWanted;
   const isLoading = useHealth(session.home, (health) => health.loading);
   // Reconnecting must not take away a form that the user is filling in.
   const [hasWaited, setWaited] = useState(false);
@@ -22,24 +25,35 @@ export function Workspaces({ session }: { session: Session }) {
     <>
       <FormerWorkspaces home={session.home} />
       {workspaces.length > 0 && (
-        <select
-          aria-label="Workspace"
-          value={shown?.id ?? NEW}
-          onChange={({ target }) => navigate({ workspace: target.value })}
-        >
-          {workspaces.map(({ id, name }) => (
-            <option key={id} value={id}>
-              {name}
-            </option>
-          ))}
-          <option value={NEW}>New workspace…</option>
-        </select>
+        <nav className="row">
+          <select
+            aria-label="Workspace"
+            value={shown?.id ?? NEW}
+            onChange={({ target }) => navigate({ workspace: target.value })}
+          >
+            {workspaces.map(({ id, name }) => (
+              <option key={id} value={id}>
+                {name}
+              </option>
+            ))}
+            <option value={NEW}>New workspace…</option>
+          </select>
+          {shown && !isInSettings && (
+            <a href={`#workspace=${shown.id}&screen=settings`}>Settings</a>
+          )}
+          {shown && isInSettings && <a href={`#workspace=${shown.id}`}>Close the settings</a>}
+        </nav>
       )}
       {shown === undefined ? (
         <NewWorkspace session={session} />
       ) : (
         <Suspense key={shown.id}>
-          <Workspace session={session} workspace={shown} />
+          <Workspace
+            session={session}
+            workspace={shown}
+            isInSettings={isInSettings}
+            Sharing={Sharing}
+          />
         </Suspense>
       )}
     </>

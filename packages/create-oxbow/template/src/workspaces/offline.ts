@@ -1,7 +1,7 @@
 import { keepOffline } from '@oxbow/sdk/offline';
 import { workspaceSpace } from '@oxbow/sdk/workspaces';
-import { teamSpace } from '../base.ts';
-import type { Session } from '../session.ts';
+import type { Session } from '../account/session.ts';
+import { teamSpace } from '../app/base.ts';
 
 /** Downloads all of the user's workspaces in the background, so that each one opens offline. */
 export function keepWorkspacesOffline({ replica, home }: Session): void {

@@ -1,8 +1,8 @@
 /** The server enforces the roles. The page only hides what would be rejected. */
 import { useLive } from '@oxbow/sdk/react';
 import type { ComponentProps } from 'react';
-import { ROLES, type Role } from '../base.ts';
-import type { Space, User } from '../session.ts';
+import type { Space, User } from '../account/session.ts';
+import { ROLES, type Role } from '../app/base.ts';
 
 /** `isOnlyAdmin` means that the user can neither leave nor step down. */
 export function useStanding(people: Space, user: User) {

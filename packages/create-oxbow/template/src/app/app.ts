@@ -8,8 +8,9 @@ import { enqueue } from '@oxbow/sdk/backend';
 import { clashingFields, editOf } from '@oxbow/sdk/forms';
 import { place } from '@oxbow/sdk/order';
 import { textMutation, textTable } from '@oxbow/sdk/text';
+import { membersSpaceOf, mustManage } from '@oxbow/sdk/workspaces';
 import { z } from 'zod';
-import { base, OUTBOX } from './base.ts';
+import { base, OUTBOX, ROLES } from './base.ts';
 
 const id = z.string().min(1).max(40);
 const title = z.string().trim().min(1).max(100);
@@ -31,19 +32,35 @@ const Job = Fields.extend({
   isRemoved: z.boolean().optional(),
 });
 
+export const DAYS = ['Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat', 'Sun'] as const;
+
+const Shift = z.object({
+  id,
+  job: id,
+  hours: z.number().positive().max(24),
+  days: z.array(z.enum(DAYS)).min(1, 'Choose at least one.').max(DAYS.length),
+});
+
 const tables = {
   ...base.tables,
   job: table({ schema: Job, key: 'id', indexes: { byRank: ['rank'] } }),
+  shift: table({
+    schema: Shift,
+    key: 'id',
+    indexes: { byJob: ['job'] },
+    // The field `job` must hold the key of a row in the table `job`. A reference needs an index.
+    references: { job: 'job' },
+  }),
   description: textTable(),
 };
 
-type Job = z.infer<typeof Job>;
+export type Job = z.infer<typeof Job>;
 type Tx = ReadTx<typeof tables>;
 
 function listedJob(tx: Tx, id: string) {
   const job = tx.job.get(id);
   if (job && !job.isRemoved) return job;
-  throw reject('removed', 'The job was removed.');
+  throw reject('removed', job ? `“${job.title}” was removed.` : 'The job was removed.');
 }
 
 const mustBeListed = (tx: Tx, id: string) => Boolean(listedJob(tx, id));
@@ -67,6 +84,11 @@ export default defineApp({
       !before ||
       changedFields(before, after).every((field) => field === 'isDone' || field === 'rank') ||
       mustBeUnlocked(before),
+    // A rule over two tables. `before` is undefined for a new row, and `after` for a deleted one.
+    shift: (tx, { before, after }) => {
+      const shift = after ?? before;
+      return !shift || mustBeUnlocked(listedJob(tx, shift.job));
+    },
   },
   mutations: {
     ...base.mutations,
@@ -110,7 +132,7 @@ export default defineApp({
         return true;
       },
       apply: (tx, { id }) => tx.job.update(id, { owner: tx.user }),
-      // These lines queue a task for server/backend.ts in the same commit. The task contains only
+      // These lines queue a task for tasks.ts in the same commit. The task contains only
       // IDs, because the outbox keeps its history even after the workspace is deleted.
       spaces: () => [OUTBOX],
       server: {
@@ -147,6 +169,24 @@ export default defineApp({
       args: z.object({ id, before: id }),
       check: (tx, { id }) => mustBeUnlocked(listedJob(tx, id)),
       apply: (tx, move) => tx.job.update(move.id, { rank: place(tx.job, 'byRank', [], move) }),
+    }),
+
+    // A mutation that a form uses to create a row takes the row's ID and the form's fields.
+    addShift: mutation({
+      args: Shift,
+      apply: (tx, shift) => tx.shift.insert(shift),
+    }),
+
+    // A rule for admins. The members are in another space, which the mutation names in order to
+    // read it. Only the server runs `authorize`, so a modified page can't get around it.
+    deleteShift: mutation({
+      args: z.object({ id }),
+      spaces: (_args, { space }) => [membersSpaceOf(space)],
+      apply: (tx, { id }) => tx.shift.delete(id),
+      server: {
+        authorize: (tx, _args, { space }) =>
+          mustManage(ROLES, tx.in(membersSpaceOf(space)), tx.user),
+      },
     }),
 
     // Details.tsx uses the last two mutations.

@@ -1,8 +1,4 @@
 /** Puts a change that was not saved into words. */
-import type { ArgsListOf, MutationName, Receipt } from '@oxbow/sdk';
-import { tryMutate } from '@oxbow/sdk/forms';
-import type app from '../app.ts';
-import type { Space } from '../session.ts';
 
 /** Messages for the rejections that don't come with their own text from app.ts. */
 const REASONS: Record<string, string> = {
@@ -26,24 +22,15 @@ export function reasonOf({ code, detail }: { code: string; detail?: unknown }): 
   return typeof detail === 'string' ? detail : (REASONS[code] ?? `Reason: ${code}.`);
 }
 
-/** Use this in a `Form`, which then shows why a rule refuses the change, and keeps the typing. */
-export function mutateOrThrow<Name extends MutationName<typeof app>>(
-  space: Space,
-  name: Name,
-  ...args: ArgsListOf<typeof app, Name>
-): Receipt {
-  const result = tryMutate(space, name, ...args);
-  if (result.kind === 'rejected') throw new Error(reasonOf(result));
-  return result.receipt;
-}
-
 /** The names of users by their IDs. */
-export type Names = ReadonlyMap<string, string>;
+type Names = ReadonlyMap<string, string>;
 
-export function fieldsInWords(fields: object, names?: Names): string[] {
-  return Object.entries(fields)
+export function enteredInWords(entered: unknown, names?: Names): string {
+  if (typeof entered !== 'object' || entered === null) return String(entered ?? '');
+  return Object.entries(entered)
     .filter(([field]) => field !== 'id')
-    .map(([field, value]) => `${field}: ${textOf(value, names)}`);
+    .map(([field, value]) => `${field}: ${textOf(value, names)}`)
+    .join(', ');
 }
 
 function textOf(value: unknown, names?: Names): string {

@@ -1,41 +1,35 @@
 /** A job's description, which several people can edit at the same time, and its attachment. */
-import type { RowOf } from '@oxbow/sdk';
 import { files } from '@oxbow/sdk/files';
 import { useFile } from '@oxbow/sdk/react';
-import { lazy, Suspense, useState } from 'react';
-import type app from './app.ts';
-import type { Space } from './session.ts';
+import { lazy, useState } from 'react';
+import { Unfold } from '../kit/Notice.tsx';
+import type { Job } from './app.ts';
+import type { Space } from './screen.ts';
 
 // The first screen does not need the editor, so it loads when a job is opened.
 const Description = lazy(() => import('./Description.tsx').catch(() => ({ default: NoEditor })));
 
-function NoEditor(_props: { team: Space; id: string }) {
+function NoEditor(_props: { team: Space; id: string; canChange: boolean }) {
   return <p role="alert">The editor could not be loaded. Reload once your changes have synced.</p>;
 }
 
 interface JobProps {
   team: Space;
-  job: RowOf<typeof app, 'job'>;
+  job: Job;
+  canChange: boolean;
 }
 
-export function Details({ team, job }: JobProps) {
-  const [isOpen, setOpen] = useState(false);
+export function Details(props: JobProps) {
+  const { team, job, canChange } = props;
   return (
-    <details onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
-      <summary>{job.title}</summary>
-      {isOpen && (
-        <fieldset disabled={job.isDone}>
-          <Suspense>
-            <Description team={team} id={job.id} />
-          </Suspense>
-          <Attachment team={team} job={job} />
-        </fieldset>
-      )}
-    </details>
+    <Unfold summary={job.title}>
+      <Description team={team} id={job.id} canChange={canChange} />
+      <Attachment {...props} />
+    </Unfold>
   );
 }
 
-function Attachment({ team, job }: JobProps) {
+function Attachment({ team, job, canChange }: JobProps) {
   const { id, attachment } = job;
   const { url } = useFile(files(team), attachment?.file);
   const [error, setError] = useState<Error>();
@@ -58,11 +52,13 @@ function Attachment({ team, job }: JobProps) {
           {!url && ' (not downloaded yet)'}
         </p>
       )}
-      <input
-        type="file"
-        aria-label="Attachment"
-        onChange={({ target }) => attach(target.files?.[0]).catch(setError)}
-      />
+      {canChange && (
+        <input
+          type="file"
+          aria-label="Attachment"
+          onChange={({ target }) => attach(target.files?.[0]).catch(setError)}
+        />
+      )}
       {error && <p role="alert">{error.message}</p>}
     </>
   );

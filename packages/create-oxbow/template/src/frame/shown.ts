@@ -1,6 +1,6 @@
 import { useLive } from '@oxbow/sdk/react';
-import { useHash } from '../frame/hash.ts';
-import type { Space } from '../session.ts';
+import type { Space } from '../account/session.ts';
+import { useHash } from '../kit/hash.ts';
 
 /** Takes the place of an ID in the URL while the user creates a workspace. */
 export const NEW = 'new';

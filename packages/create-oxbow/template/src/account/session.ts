@@ -4,13 +4,12 @@
  */
 import { defineClient, warnBeforeUnload } from '@oxbow/sdk';
 import { homeSpace } from '@oxbow/sdk/workspaces';
-import { authenticate, callAuth } from './account/auth.ts';
-import { noteTokenResponse, setAccountMissing } from './account/missing.ts';
-import app from './app.ts';
-import { navigate, restart } from './frame/hash.ts';
-import { confirmLoss } from './frame/unsent.ts';
-import { endGuest, GUEST_KEY, guestHeaders, hasGuestWork } from './guest/guest.ts';
-import type { User } from './user.ts';
+import app from '../app/app.ts';
+import { navigate, restart } from '../kit/hash.ts';
+import type { User } from '../kit/user.ts';
+import { authenticate, callAuth } from './auth.ts';
+import { noteTokenResponse, setAccountMissing } from './missing.ts';
+import { confirmLoss } from './unsent.ts';
 
 export type { User };
 export type Session = Awaited<ReturnType<typeof openSession>>;
@@ -23,6 +22,20 @@ const SIGN_OUT_RETRY_MS = 10_000;
 
 export const client = defineClient({ app, url: '/sync', token: fetchToken });
 
+/** What signing in and out must know about work that was done without an account. */
+interface Trial {
+  signUpHeaders(): Record<string, string>;
+  /** True if this device has such work, and the user's account lacks it. */
+  hasWork(user: User): boolean;
+  end(): void;
+}
+
+let trial: Trial | undefined;
+
+export function setTrial(given: Trial): void {
+  trial = given;
+}
+
 export function rememberedUser(): User | null {
   return JSON.parse(localStorage.getItem(USER_KEY) ?? 'null');
 }
@@ -30,13 +43,19 @@ export function rememberedUser(): User | null {
 function remember(user: User | null): void {
   setAccountMissing(null);
   localStorage.setItem(USER_KEY, JSON.stringify(user));
-  restart();
+  restartAsUser();
 }
 
-// Follow another tab that signs in or out, or in which a guest starts or leaves.
+// Follow another tab that signs in or out.
 addEventListener('storage', ({ key }) => {
-  if (key === USER_KEY || (key === GUEST_KEY && rememberedUser() === null)) restart();
+  if (key === USER_KEY) restartAsUser();
 });
+
+function restartAsUser(): void {
+  // QuickAdd.tsx keeps its text there, which the next user must not find.
+  if (rememberedUser() === null) sessionStorage.clear();
+  restart();
+}
 
 export async function openSession(user: User) {
   const replica = await client.open(user.id);
@@ -66,7 +85,10 @@ async function fetchToken(id: string): Promise<string> {
  * the user must confirm their address, in which case the server has sent them a link. `headers`
  * say which ID a new account gets.
  */
-export async function signIn(form: FormData, headers = guestHeaders()): Promise<void> {
+export async function signIn(
+  form: FormData,
+  headers = trial?.signUpHeaders() ?? {},
+): Promise<void> {
   await finishSignOut();
   const user = await authenticate(form, headers);
 
@@ -97,7 +119,7 @@ export async function signIn(form: FormData, headers = guestHeaders()): Promise<
  */
 export async function signOut(user: User, { discard = false } = {}): Promise<void> {
   const { id } = user;
-  if (!discard && hasGuestWork(user)) {
+  if (!discard && trial?.hasWork(user)) {
     if (!confirm('You will lose the work that you did as a guest. Sign out anyway?')) return;
   }
   try {
@@ -110,7 +132,7 @@ export async function signOut(user: User, { discard = false } = {}): Promise<voi
     // The usual cause is a tab that the browser has frozen.
     alert(`Some data is still on this device. Close the other tabs of this app. (${error})`);
   }
-  endGuest();
+  trial?.end();
   localStorage.setItem(SIGN_OUT_KEY, id);
   remember(null);
 }
@@ -125,7 +147,7 @@ export async function confirmRemoval(user: User, question: string): Promise<bool
   const names = home.query((tx) => tx.workspace.all()).map(({ name }) => `“${name}”`);
   home.close();
   const work = names.length > 0 ? `your work in ${names.join(', ')}` : 'your work';
-  const guestWork = hasGuestWork(user) ? ' and as a guest' : '';
+  const guestWork = trial?.hasWork(user) ? ' and as a guest' : '';
   return confirm(
     `This device may have the only copy of ${work}${guestWork}, which you will lose. ${question}`,
   );

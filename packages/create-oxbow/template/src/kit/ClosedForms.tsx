@@ -5,7 +5,7 @@
 import { useEffect, useRef, useSyncExternalStore } from 'react';
 import { useLeaveWarning } from './hash.ts';
 import { Notice } from './Notice.tsx';
-import { fieldsInWords } from './reasons.ts';
+import { enteredInWords } from './reasons.ts';
 
 let closed: readonly { form: string; typed: object }[] = [];
 const listeners = new Set<() => void>();
@@ -39,7 +39,7 @@ export function ClosedForms() {
   useLeaveWarning(forms.length > 0, 'page');
   return forms.map(({ form, typed }) => (
     <Notice key={form} button="Discard my typing" onClick={() => keep(form)}>
-      A form had to be closed, so copy what you need. {fieldsInWords(typed).join(', ')}
+      A form had to be closed, so copy what you need. {enteredInWords(typed)}
     </Notice>
   ));
 }

@@ -1,9 +1,15 @@
 /** The editor for a job's description, in which several people can type at the same time. */
 import { bindTextarea, openText } from '@oxbow/sdk/text';
 import { useCallback } from 'react';
-import type { Space } from './session.ts';
+import type { Space } from './screen.ts';
 
-export default function Description({ team, id }: { team: Space; id: string }) {
+interface DescriptionProps {
+  team: Space;
+  id: string;
+  canChange: boolean;
+}
+
+export default function Description({ team, id, canChange }: DescriptionProps) {
   const bind = useCallback(
     (element: HTMLTextAreaElement) => {
       const text = openText(team, 'describe', id);
@@ -12,5 +18,13 @@ export default function Description({ team, id }: { team: Space; id: string }) {
     },
     [team, id],
   );
-  return <textarea ref={bind} aria-label="Description" placeholder="Description" rows={3} />;
+  return (
+    <textarea
+      ref={bind}
+      aria-label="Description"
+      placeholder="Description"
+      rows={3}
+      readOnly={!canChange}
+    />
+  );
 }

@@ -1,6 +1,6 @@
 /** Counts the work that exists only on this device, in all workspaces and tabs. */
 import type { ReplicaHealth, UnsentWork } from '@oxbow/sdk';
-import { countOf } from './Notice.tsx';
+import { countOf } from '../kit/Notice.tsx';
 
 export function unsentOf({ unsynced, files }: Pick<ReplicaHealth, 'unsynced' | 'files'>): number {
   return unsynced + (files?.unsynced ?? 0);

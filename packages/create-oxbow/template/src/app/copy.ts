@@ -4,10 +4,10 @@
  */
 import { files } from '@oxbow/sdk/files';
 import { openText, textOf } from '@oxbow/sdk/text';
-import type { Space } from '../session.ts';
+import type { Space } from './screen.ts';
 
 /** A guest's store is never deleted while it has rows in one of your other tables. */
-export const COPIED_TABLES = ['job', 'description'];
+export const COPIED_TABLES = ['job', 'shift', 'description'];
 
 /** `userOf` turns the guest's ID into the account's. Use it for each field that names a user. */
 export async function copyRows(from: Space, to: Space, userOf: (id: string) => string) {
@@ -26,6 +26,9 @@ export async function copyRows(from: Space, to: Space, userOf: (id: string) => s
     }
     if (owner && !copy?.owner) to.mutate.take({ id });
     if (attachment && !copy?.attachment) to.mutate.attach({ id, attachment });
+    for (const shift of from.query((tx) => tx.shift.index('byJob').get(id).all())) {
+      if (!to.query((tx) => tx.shift.has(shift.id))) to.mutate.addShift(shift);
+    }
     copyDescription(from, to, id);
     // This locks the job, so it comes last.
     if (isDone) to.mutate.setDone({ id, isDone });
