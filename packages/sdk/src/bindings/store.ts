@@ -9,7 +9,7 @@
 import type { Withdrawal } from '../host/withdrawal.js';
 import { sameValue } from '../model/index.js';
 
-export { unlessClosed } from '../api/unless-closed.js';
+export { unlessClosed } from '../protocol/data/unless-closed.js';
 
 export interface Store<T> {
   readonly get: () => T;

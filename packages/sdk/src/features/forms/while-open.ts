@@ -1,7 +1,7 @@
 /** A form can outlive its space, for example when another tab signs out, and keeps its typing. */
 import type { Space } from '../../api/space.js';
-import { unlessClosed } from '../../api/unless-closed.js';
 import type { AppDefinition } from '../../model/index.js';
+import { unlessClosed } from '../../protocol/data/unless-closed.js';
 
 /** A value that changes, in the shape that `useSyncExternalStore` and its kin take. */
 export interface Watchable<T> {
