@@ -5,6 +5,7 @@ import { sharedCopy } from '../model/values/working-copy.js';
 import { OxbowError } from '../protocol/index.js';
 import type { BundleHeader, SpaceId, Summary, UpdateId, Value } from '../protocol/index.js';
 import { explain } from '../protocol/data/explain.js';
+import { withCure } from '../protocol/data/with-cure.js';
 import type { ConflictRecord } from '../replica/outcomes/conflict.js';
 import type { LiveQuery } from '../replica/space/live.js';
 import type { SpaceRight } from '../replica/space/known-right.js';
@@ -409,7 +410,8 @@ export class Space<A extends AppDefinition> {
 /** A live connection shows that the device is online, so the file is slow or gone. */
 function codeIsLate({ links }: SpaceHealth, timeoutMs: number): OxbowError {
   const cure = links.some(({ state }) => state === 'live')
-    ? 'Wait longer, and check that all files of the app are served.'
+    ? explain('Wait longer, and check that all files of the app are served.')
     : 'Go online, or wait longer.';
-  return new OxbowError('read-unavailable', `The code for reads did not load within ${timeoutMs} ms. ${cure}`);
+  const cause = `The code for reads did not load within ${timeoutMs} ms.`;
+  return new OxbowError('read-unavailable', withCure(cause, cure));
 }

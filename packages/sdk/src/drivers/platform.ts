@@ -3,6 +3,8 @@
  * old browser would fail much later, in the middle of a save or a rebase.
  */
 import { OxbowError } from '../protocol/index.js';
+import { explain } from '../protocol/data/explain.js';
+import { withCure } from '../protocol/data/with-cure.js';
 
 /** The newest built-ins that the core uses, and those that some runtimes leave out. */
 const NEEDED = [
@@ -20,6 +22,9 @@ export function mustHaveBuiltIns(): void {
   if (missing.length === 0) return;
   throw new OxbowError(
     'platform-unsupported',
-    `This browser or runtime lacks ${missing.join(', ')}. Use a newer one, or load a polyfill before Oxbow.`,
+    withCure(
+      `This browser or runtime lacks ${missing.join(', ')}.`,
+      explain('Use a newer one, or load a polyfill before Oxbow.'),
+    ),
   );
 }

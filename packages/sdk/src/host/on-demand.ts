@@ -8,6 +8,8 @@
  * entry reaches the whole core, with an empty export from replica-host.ts.
  */
 import type { Clock } from '../drivers/clock.js';
+import { explain } from '../protocol/data/explain.js';
+import { withCure } from '../protocol/data/with-cure.js';
 import { errorMessage, OxbowError } from '../protocol/index.js';
 
 /**
@@ -19,7 +21,9 @@ export async function loaded<T>(what: string, load: Promise<T>): Promise<T> {
   } catch (cause) {
     throw new OxbowError(
       'part-unavailable',
-      `Cannot load ${what}. Go online, or let the service worker keep all files.`,
+      withCure(
+        `Cannot load ${what}.`, explain('Go online, or let the service worker keep all files.'),
+      ),
       { cause },
     );
   }

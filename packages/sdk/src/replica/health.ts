@@ -8,6 +8,8 @@
  * *space* is a part of the data that is synchronised as a whole.
  */
 import * as limits from '../protocol/data/limits.js';
+import { explain } from '../protocol/data/explain.js';
+import { withCure } from '../protocol/data/with-cure.js';
 import type { RecoveryInfo } from '../protocol/wire/message.js';
 import type { IdentityLoss } from './disk/changes.js';
 import type { LinkHealth } from './links/session.js';
@@ -121,7 +123,10 @@ export function stallOf(facts: StallFacts): Stall | undefined {
   if (saveStall !== undefined) return { code: saveStall.code, message: saveStall.message };
   if (lost !== undefined) return LOSSES[lost];
   if (!isWaiting) return undefined;
-  if (!isOnline) return { code: 'offline', message: 'The app went offline. Call goOnline() to send pending updates.' };
+  if (!isOnline) {
+    const cure = explain('Call goOnline() to send pending updates.');
+    return { code: 'offline', message: withCure('The app went offline.', cure) };
+  }
   // A connection that was lost a moment ago and is being replaced is no reason for a warning yet.
   const isLinked = links.some(({ state }) => state === 'live' || state === 'resuming');
   if (!isLinked) return notConnected(links, forbidden);

@@ -5,6 +5,7 @@
  */
 import { OxbowError } from '../../protocol/index.js';
 import { explain } from '../../protocol/data/explain.js';
+import { withCure } from '../../protocol/data/with-cure.js';
 import * as limits from '../../protocol/data/limits.js';
 import type { Done, StoreOp } from './storage.js';
 
@@ -39,7 +40,7 @@ export const keyTaken = (key: string, cause?: unknown): OxbowError => new OxbowE
 /** The error of a store that was deleted on purpose and must not be created again. */
 export const storeDeleted = (): OxbowError => new OxbowError(
   'store-deleted',
-  'The store was deleted, as on signing out. Open the replica again.',
+  withCure('The store was deleted, as on signing out.', explain('Open the replica again.')),
 );
 
 interface Job {

@@ -6,6 +6,7 @@
  */
 import { CLOSE_UNREADABLE, DEFLATE, errorMessage, OxbowError } from '../../protocol/index.js';
 import { explain } from '../../protocol/data/explain.js';
+import { withCure } from '../../protocol/data/with-cure.js';
 import * as limits from '../../protocol/data/limits.js';
 import { DEFLATE_PAST, QUIET, SLICES } from '../../protocol/wire/message.js';
 import { isReactNative } from '../react-native.js';
@@ -272,7 +273,10 @@ function tokenError(cause: unknown): OxbowError {
   }
   return new OxbowError(
     'token-unavailable',
-    `The token function failed (${errorMessage(cause)}). That is normal while offline. It is called again later.`,
+    withCure(
+      `The token function failed (${errorMessage(cause)}).`,
+      explain('That is normal while offline. It is called again later.'),
+    ),
     { cause },
   );
 }

@@ -148,7 +148,10 @@ export class TableAccess {
   }
 }
 
-const UNCLEAR = 'the stored row does not fit the schema, which would change fields that you did not touch. Use put()';
+const UNCLEAR = [
+  'the stored row does not fit the schema',
+  explain(', which would change fields that you did not touch. Use put()'),
+].join('');
 
 /** Adds the cure if the schema has refused a field that the patch leaves alone. */
 function refusal(issues: readonly Issue[], edit: Edit | undefined): string {
@@ -173,7 +176,7 @@ function keepsAll(output: Row, input: Row, edit: Edit | undefined): boolean {
 function asRow(value: Value, table: string): Row {
   const plain =
     typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype;
-  if (!plain) throw badRow(table, 'a row is a plain object');
+  if (!plain) throw new OxbowError('bad-row', explain(() => `Cannot write to '${table}': a row is a plain object.`));
   // reason: a plain object, as just checked.
   return value as Row;
 }

@@ -18,6 +18,7 @@ import {
   readUser,
 } from './record-codec.js';
 import { explain } from '../data/explain.js';
+import { withCure } from '../data/with-cure.js';
 
 /** Errors: `bad-value`, `message-too-large`. */
 export function encodeMessage(message: Message): string {
@@ -25,8 +26,11 @@ export function encodeMessage(message: Message): string {
   if (frame.length > limits.frameCharsMax) {
     throw new OxbowError(
       'message-too-large',
-      `Cannot send '${message.kind}': found ${frame.length} chars, at most ` +
-        `${limits.frameCharsMax} are allowed. Write less at once.`,
+      withCure(
+        `Cannot send '${message.kind}': found ${frame.length} chars, at most ` +
+          `${limits.frameCharsMax} are allowed.`,
+        explain('Write less at once.'),
+      ),
     );
   }
   return frame;

@@ -140,8 +140,10 @@ function remembered<T extends object>(
     if (string.length > charsMax) {
       throw new OxbowError(
         'message-too-large',
-        `Cannot send ${string.length} chars: at most ${charsMax} are allowed. ` +
-          'Write less at once.',
+        withCure(
+          `Cannot send ${string.length} chars: at most ${charsMax} are allowed.`,
+          explain('Write less at once.'),
+        ),
       );
     }
     texts.set(thing, string);

@@ -5,6 +5,8 @@
  * this record does not have.
  */
 import { isReplicaId, OxbowError, wholeMs, type ReplicaId } from '../../protocol/index.js';
+import { explain } from '../../protocol/data/explain.js';
+import { withCure } from '../../protocol/data/with-cure.js';
 import type { PersistOp } from '../primitives/outputs.js';
 
 export interface Profile {
@@ -59,7 +61,8 @@ export function readProfile(text: string | undefined): Profile | undefined {
 export function otherApp({ app }: Profile, ours: string): OxbowError | undefined {
   if (app === undefined || app === ours) return undefined;
   return new OxbowError(
-    'store-other-app', `The store belongs to the app '${app}', not to '${ours}'. Open another store.`,
+    'store-other-app',
+    withCure(`The store belongs to the app '${app}', not to '${ours}'.`, explain('Open another store.')),
   );
 }
 

@@ -14,6 +14,7 @@ import {
   type Ack, type Fail, type Hello, type Message, type ReplicaId, type SpaceId, type Welcome,
 } from '../../protocol/index.js';
 import { explain } from '../../protocol/data/explain.js';
+import { withCure } from '../../protocol/data/with-cure.js';
 import * as limits from '../../protocol/data/limits.js';
 import { QUIET } from '../../protocol/wire/message.js';
 import { Addresses } from './addresses.js';
@@ -681,7 +682,10 @@ export class Session {
     }
     const [oldest, newest] = protocolVersions;
     if (welcome.version < oldest || welcome.version > newest) {
-      const problem = `Version ${welcome.version} of the protocol is not supported here. Update the older side.`;
+      const problem = withCure(
+        `Version ${welcome.version} of the protocol is not supported here.`,
+        explain('Update the older side.'),
+      );
       this.refuse(new OxbowError('protocol-version', problem), now);
       return;
     }
@@ -850,7 +854,8 @@ export interface Loss {
 }
 
 const tooLargeForProxy = (): OxbowError => new OxbowError(
-  'message-too-large', 'A proxy refuses a single update or row (close code 1009). Let it pass larger messages.',
+  'message-too-large',
+  withCure('A proxy refuses a single update or row (close code 1009).', explain('Let it pass larger messages.')),
 );
 
 const unexpected = (problem: string): OxbowError =>
