@@ -378,6 +378,15 @@ const bugs: readonly ListedBug[] = [
     put: '',
   },
   {
+    name: 'undo-of-any-outcome',
+    what: 'the server applies an undo although its update has taken an alternative since',
+    breaks: 'an undo applies only to the outcome for which it was made',
+    faults: DEPENDENT,
+    file: `${server}/space/actor.ts`,
+    find: 'this.#refusals.standingOf(id, neededBy?.needs);',
+    put: 'this.#refusals.standingOf(id);',
+  },
+  {
     name: 'undo-not-migrated',
     what: 'a newer version of the app uses an inverse that an older version has saved, without conversion',
     breaks: 'each update is applied once',

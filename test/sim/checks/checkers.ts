@@ -776,6 +776,14 @@ export function checkNeeds(truth: Truth): void {
       `${updateKey(id)} is ${JSON.stringify(outcome)}, needs ${JSON.stringify(needs)}`);
     const expected = needs?.policy === 'review' ? 'dependency-review' : 'dependency-refused';
     must(!isByNeeds || code === expected, 'it is rejected with the code of its policy', () => `${updateKey(id)}: ${code}`);
+    // The undos of the simulated app need nothing but the update that they undo.
+    const [undone] = needed;
+    if (needs?.undoes === undefined || undone === undefined || isRefused) continue;
+    const isOutdated = canonical(undone.outcome) !== canonical(needs.undoneAs ?? { kind: 'applied' });
+    // A second undo of the same update repeats the outcome of the first, and writes nothing.
+    const isRight = isOutdated ? entry.effects.every(({ table }) => table[0] === '.') : code !== 'undo-outdated';
+    must(isRight, 'an undo applies only to the outcome for which it was made', () =>
+      `${updateKey(id)} is ${JSON.stringify(outcome)} after ${JSON.stringify(undone.outcome)}, needs ${JSON.stringify(needs)}`);
   }
 }
 

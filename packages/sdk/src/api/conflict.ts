@@ -145,9 +145,9 @@ export class Conflict<N extends string = string, Args = Value> {
 
   /**
    * Calls the mutation again, with new arguments or the same ones, and removes the conflict from
-   * the list.
+   * the list. After `undo-outdated`, it undoes the original update again, with its real inverse.
    *
-   * Errors: `conflict-unknown` if it is no longer in the list, and the errors of `mutate`.
+   * Errors: `conflict-unknown` if it is no longer in the list, and those of `mutate` and `undo`.
    */
   retry(args?: Args): Receipt {
     return this.#desk.retry(this.id, args);

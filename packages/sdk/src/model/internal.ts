@@ -16,6 +16,7 @@ export { versionOfRow } from './define/past-form.js';
 export {
   FAILED_KEY, failedRowsOf, failedVersion, hashOfRow, MIGRATION_TABLE, type FailedRow,
 } from './rows/failed-rows.js';
+export { standingWith } from './run/needs.js';
 export { canRunFaithfully } from './run/newer-update.js';
 export { acceptOlderBundles } from './run/older-bundles.js';
 export { observeCopies } from './run/query.js';

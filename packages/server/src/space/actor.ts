@@ -923,7 +923,7 @@ export class SpaceActor {
     id: UpdateId & { readonly at?: number | undefined }, neededBy?: Update,
   ): Standing | undefined {
     if (!this.#repeats.has(id, id.at)) return undefined;
-    const standing = this.#refusals.standingOf(id);
+    const standing = this.#refusals.standingOf(id, neededBy?.needs);
     return standing === 'unknown' ? this.#outcomes.standingOf(id, neededBy) : standing;
   }
 

@@ -20,6 +20,7 @@ import type { BrokenConstraint, Execution, Invocation, NamedSpaces } from './exe
 import { freezeValue } from '../values/freeze.js';
 import type { Guard } from './guard.js';
 import * as modelLimits from '../values/limits.js';
+import { APPLIED } from './needs.js';
 import { parseArgs } from './parse-args.js';
 import type { Reader } from '../rows/reader.js';
 import { ear, MARK, Rejection } from '../define/rejection.js';
@@ -57,7 +58,6 @@ interface Predicates<C> {
   readonly context: C;
 }
 
-const APPLIED: Outcome = Object.freeze({ kind: 'applied' });
 const MERGED: Outcome = Object.freeze({ kind: 'merged' });
 const CHECK_FAILED = new Rejection('check-failed', undefined);
 const FORBIDDEN = new Rejection('forbidden', undefined);

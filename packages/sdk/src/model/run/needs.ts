@@ -2,7 +2,8 @@
  * Decides what happens to an update when another one that it was built on is rejected. For most
  * mutations it is enough to run the check again. For some it is not: a payment makes no sense
  * without its booking. The author of such a mutation chooses another policy, and then each update
- * lists the updates that it needs.
+ * lists the updates that it needs. The undo of a pending update also needs that update to keep the
+ * outcome for which its inverse was made.
  *
  * The server knows the outcomes of the needed updates when it executes an update, so its decision
  * is final. Replicas make the same decision in advance. In Bayou, an update is protected only by
@@ -10,21 +11,37 @@
  */
 import { byReplica, updateKey } from '../../protocol/index.js';
 import { refusalsMax } from '../../protocol/data/limits.js';
+import { isSameOutcome } from '../../protocol/wire/returning.js';
 import type {
   CommitEntry, LedgerLine, Needs, Outcome, ReplicaId, UpdateId,
 } from '../../protocol/index.js';
 
 /**
  * What has become of an update that another one needs. `stands`: it was not rejected. `refused`: it
- * was rejected. `unknown`: its outcome is final, but this side no longer remembers it.
+ * was rejected. `unknown`: its outcome is final, but this side no longer remembers it. `changed`:
+ * the other one undoes it, but was made for another outcome.
  */
-export type Standing = 'stands' | 'refused' | 'unknown';
+export type Standing = 'stands' | 'refused' | 'unknown' | 'changed';
 
-const CODES = { reject: 'dependency-refused', review: 'dependency-review' } as const;
+const CODES = {
+  reject: 'dependency-refused', review: 'dependency-review', unknown: 'dependency-unknown',
+  changed: 'undo-outdated',
+} as const;
+export const APPLIED: Outcome = Object.freeze({ kind: 'applied' });
+
+export const isOutdatedUndo = (outcome?: { kind: string; code?: string }): boolean =>
+  outcome?.code === CODES.changed;
+
+/** What the outcome of the update `id` means for another update, which has these `needs`. */
+export function standingWith(id: UpdateId, outcome: Outcome, needs?: Needs): Standing {
+  if (outcome.kind === 'rejected') return 'refused';
+  const isUndone = needs?.undoes && updateKey(needs.undoes) === updateKey(id);
+  return isUndone && !isSameOutcome(outcome, needs.undoneAs ?? APPLIED) ? 'changed' : 'stands';
+}
 
 /**
- * Returns the rejection of an update if one of the updates that it needs was rejected, or if nobody
- * here remembers the outcome of one. Otherwise returns undefined.
+ * Returns the rejection of an update if one of the updates that it needs does not stand, and
+ * otherwise undefined.
  */
 export function refusalByNeeds(
   needs: Needs | undefined, standingOf: (id: UpdateId) => Standing,
@@ -39,9 +56,9 @@ export function refusalByNeeds(
 
 /** The detail leaves out the space of a predecessor, whose name not all readers may know. */
 export function refusal(
-  { policy }: Needs, standing: Standing, { replica, seq }: UpdateId,
+  { policy }: Needs, standing: Exclude<Standing, 'stands'>, { replica, seq }: UpdateId,
 ): Outcome {
-  const code = standing === 'unknown' ? 'dependency-unknown' : CODES[policy];
+  const code = CODES[standing === 'refused' ? policy : standing];
   return { kind: 'rejected', code, detail: { replica, seq } };
 }
 
@@ -68,8 +85,8 @@ interface RefusalsConfig {
 }
 
 /**
- * Remembers which updates were rejected. Outcomes from before this object was created are looked up
- * in the log when `standingOf` is called for the first time.
+ * Remembers which updates were not applied as asked. Outcomes from before this object was created
+ * are looked up in the log when `standingOf` is called for the first time.
  */
 export class Refusals {
   readonly #older: () => Iterable<CommitEntry>;
@@ -77,8 +94,8 @@ export class Refusals {
   readonly #isAnothers: RefusalsConfig['isAnothers'];
   /** For each replica: the outcomes of updates up to this sequence number are not known. */
   readonly #floors = new Map<ReplicaId, number>();
-  /** The rejected updates, in the order of their rejections. */
-  readonly #refused = new Map<string, UpdateId>();
+  /** The updates that were not applied as asked, in the order of their commits. */
+  readonly #refused = new Map<string, readonly [UpdateId, Outcome]>();
   #hasLooked = false;
 
   constructor({ ledger, older, settledSeq, isAnothers }: RefusalsConfig) {
@@ -89,25 +106,28 @@ export class Refusals {
   }
 
   note({ id, user, outcome, body }: Pick<CommitEntry, 'id' | 'user' | 'outcome' | 'body'>): void {
-    if (outcome.kind !== 'rejected') {
+    if (outcome.kind === 'applied') {
       if (this.#refused.size > 0) this.#refused.delete(updateKey(id));
       return;
     }
-    this.#add(id);
+    // The detail of a rejection may be large.
+    const kept = outcome.kind === 'rejected' ? { kind: outcome.kind, code: '' } : outcome;
+    this.#add(id, kept);
     // Other updates may need this one and know it only by its first id (`formerly`). So this id
-    // counts as rejected, too, with two exceptions. It may belong to another user. And it may be
+    // gets the outcome, too, with two exceptions. It may belong to another user. And it may be
     // settled already: after a browser profile was copied, two updates can have the same id, and
     // each has its own outcome.
     const { formerly } = body ?? {};
     if (formerly === undefined || this.#isAnothers(formerly.replica, user)) return;
-    if (formerly.seq > this.#settledSeq(formerly.replica)) this.#add(formerly);
+    if (formerly.seq > this.#settledSeq(formerly.replica)) this.#add(formerly, kept);
   }
 
-  /** Call it only for updates whose outcome is final. */
-  standingOf(id: UpdateId): Standing {
+  /** Call it only for updates whose outcome is final. `needs`: see `standingWith`. */
+  standingOf(id: UpdateId, needs?: Needs): Standing {
     if (!this.#hasLooked) this.#look();
-    if (this.#refused.has(updateKey(id))) return 'refused';
-    return id.seq > (this.#floors.get(id.replica) ?? 0) ? 'stands' : 'unknown';
+    const outcome = this.#refused.get(updateKey(id))?.[1];
+    if (!outcome && id.seq <= (this.#floors.get(id.replica) ?? 0)) return 'unknown';
+    return standingWith(id, outcome ?? APPLIED, needs);
   }
 
   #look(): void {
@@ -119,13 +139,13 @@ export class Refusals {
       if (seq <= (this.#floors.get(replica) ?? 0)) this.#floors.set(replica, seq - 1);
       this.note(entry);
     }
-    for (const id of later) this.#add(id);
+    for (const one of later) this.#add(...one);
   }
 
-  #add(id: UpdateId): void {
-    this.#refused.set(updateKey(id), id);
+  #add(id: UpdateId, outcome: Outcome): void {
+    this.#refused.set(updateKey(id), [id, outcome]);
     if (this.#refused.size <= refusalsMax) return;
-    const [oldest] = this.#refused.values();
+    const oldest = this.#refused.values().next().value?.[0];
     if (oldest === undefined) return;
     this.#refused.delete(updateKey(oldest));
     const floor = this.#floors.get(oldest.replica) ?? 0;

@@ -132,8 +132,13 @@ export interface Needs {
    * and each comes before this update in the tentative order.
    */
   readonly seqs: Readonly<Record<ReplicaId, readonly number[]>>;
-  /** The update that this one undoes, whatever the outcome of that update is. */
+  /** The update that this one undoes. It is also in `seqs` if it was still pending. */
   readonly undoes?: UpdateId | undefined;
+  /**
+   * The outcome that this pending update had when its inverse was made. With any other outcome the
+   * undo is rejected, because it may hit the rows of somebody else. Default: `applied`.
+   */
+  readonly undoneAs?: Outcome | undefined;
 }
 
 /**

@@ -240,8 +240,7 @@ function needsAfter(
     const { replica, seq } = present(needed);
     if (isKept(needed)) (seqs[replica] ??= []).push(seq);
   }
-  const { policy, undoes } = needs;
-  return undoes === undefined ? { policy, seqs } : { policy, seqs, undoes: present(undoes) };
+  return { ...needs, seqs, ...(needs.undoes && { undoes: present(needs.undoes) }) };
 }
 
 /**

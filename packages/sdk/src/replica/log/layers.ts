@@ -127,7 +127,9 @@ export function isMet({ onlyRead, execution, rank }: LogEntry, above: Touches): 
   return above.meetsRow(onlyRead.table, onlyRead.key, rank);
 }
 
-const refusalOf = ({ standingOf, neighbours }: Layers, entry: LogEntry): Outcome | undefined =>
+export const refusalOf = (
+  { standingOf, neighbours }: Layers, entry: LogEntry,
+): Outcome | undefined =>
   neighbours?.refusalOf(entry) ?? refusalByNeeds(entry.update.needs, (id) => standingOf(id, entry));
 
 /**

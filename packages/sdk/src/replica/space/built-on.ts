@@ -100,5 +100,8 @@ export function needsOf(
   const seqs: Record<ReplicaId, number[]> = {};
   for (const { update: { id } } of needed) (seqs[id.replica] ??= []).push(id.seq);
   for (const of of Object.values(seqs)) of.sort((a, b) => a - b);
-  return undoes === undefined ? { policy, seqs } : { policy, seqs, undoes: undoes.id };
+  if (undoes === undefined) return { policy, seqs };
+  const undoneAs = undoes.entry?.execution.outcome;
+  const needs = { policy, seqs, undoes: undoes.id };
+  return undoneAs && undoneAs.kind !== 'applied' ? { ...needs, undoneAs } : needs;
 }

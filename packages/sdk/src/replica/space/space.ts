@@ -9,6 +9,7 @@
 import { freezeResult } from '../../model/values/freeze.js';
 import { sameValue } from '../../model/index.js';
 import type { AppDefinition, Observed, Reader, ReadTx, Tables } from '../../model/index.js';
+import { isOutdatedUndo } from '../../model/run/needs.js';
 import {
   droppedHistory, isDroppedHistory, isForeign, OxbowError, realHistory, updateKey,
 } from '../../protocol/index.js';
@@ -310,8 +311,8 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
    * Runs the mutation of a conflict again, with new arguments, or with the old ones if `args` is
    * undefined. If a server was restored and has lost the update, it is repeated with its first id
    * and time: ids that the mutation generates derive from them, and later updates name those ids.
-   * An update that has taken effect in a changed way is not repeated with the same arguments.
-   * Errors: `conflict-unknown`, and those of `mutate`.
+   * An update that has taken effect in a changed way is not repeated with the same arguments,
+   * and an outdated undo is made anew. Errors: `conflict-unknown`, those of `mutate` and `undo`.
    */
   retry(id: UpdateId, args: Value, now: number): Receipt {
     const record = this.#state.conflicts.get(id);
@@ -319,12 +320,14 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
       throw new OxbowError('conflict-unknown', explain('This conflict is no longer in the list. Call the mutation again.'));
     }
     const again = args === undefined ? this.#state.runner.migrate(record) : args;
-    const done = record.changed && sameValue(again, this.askedFor(record)) && this.receipt(id);
+    const isSame = sameValue(again, this.askedFor(record));
+    const done = record.changed && isSame && this.receipt(id);
     if (done) {
       this.accept(id);
       return done;
     }
-    const { name, undoes, askedAt } = record;
+    const { name, undoes, askedAt, outcome } = record;
+    if (undoes && isSame && isOutdatedUndo(outcome)) return this.undo(undoes, now);
     const formerly = args === undefined ? record.firstId : undefined;
     const at = formerly === undefined ? now : askedAt;
     const receipt = this.mutate(name, again, at, {

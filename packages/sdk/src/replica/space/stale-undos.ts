@@ -8,8 +8,10 @@
 import { workingCopy } from '../../model/values/working-copy.js';
 import type { AppDefinition } from '../../model/index.js';
 import { undone } from '../../model/run/inverse.js';
+import { isOutdatedUndo, standingWith } from '../../model/run/needs.js';
 import { sameValue } from '../../model/values/same.js';
 import type { Effect, ReceivedBase, UpdateId } from '../../protocol/index.js';
+import { refusalOf } from '../log/layers.js';
 import { Ledger } from '../log/ledger.js';
 import { LogEntry } from '../log/log.js';
 import type { RecentEntry } from '../log/recent-log.js';
@@ -27,7 +29,9 @@ export function staleUndoOf(
   state: State, held: LogEntry, { entry, before }: RecentEntry, found: FoundInverse | undefined,
 ): ConflictRecord | undefined {
   const undo = undoAtRisk(state, held);
-  if (undo === undefined || entry.outcome.kind === 'rejected') return undefined;
+  if (undo === undefined) return undefined;
+  // The server will reject the undo.
+  if (standingWith(held.update.id, entry.outcome, undo.update.needs) !== 'stands') return undefined;
   // An undo has no effects if another undo of the same update came first.
   const isEmpty = entry.effects.length === 0;
   if (isRight(undo, found) || (isEmpty && held.update.needs?.undoes)) return undefined;
@@ -43,7 +47,17 @@ export function staleUndoOf(
   return { ...record, overwritten, left: [...left.values()], appVersion: state.runner.app.version };
 }
 
-/** The same for an undo that another tab has made before it heard of a commit that is here. */
+/** An older server applies an undo even if it was made for another outcome. */
+export function outdatedUndoOf(
+  { layers }: State, held: LogEntry, { entry }: RecentEntry,
+): ConflictRecord | undefined {
+  if (!isOutdatedUndo(refusalOf(layers, held))) return undefined;
+  // It has no effects if it was rejected, or if another undo of the same update came first.
+  if (!entry.parts && byRow(entry.effects).size === 0) return undefined;
+  return conflictRecord(held, { ...entry, obstacles: [] }, 'undo');
+}
+
+/** `staleUndoOf` for an undo that another tab has made before it heard of a commit here. */
 export function lateUndoOf(state: State, { own, update }: LogEntry): ConflictRecord | undefined {
   const id = own && update.needs?.undoes;
   const commit = id && state.kept.since(update.context.csn)

@@ -5,6 +5,7 @@
  */
 import { isAboutForm } from '../../model/define/form.js';
 import { freezeValue, Refusals, Tables } from '../../model/index.js';
+import { standingWith } from '../../model/run/needs.js';
 import { indexesOf } from '../../model/rows/tables.js';
 import { isDroppedHistory, OxbowError, updateKey } from '../../protocol/index.js';
 import type { AppDefinition, Guard, Standing } from '../../model/index.js';
@@ -366,9 +367,10 @@ export class SpaceState<A extends AppDefinition> implements Holding {
     // it, that is a different one: the author has lost the right one in a crash, and has used its
     // number again.
     const isAnother = held !== undefined && neededBy !== undefined && held.rank > neededBy.rank;
-    if (held && !isAnother) return held.outcome.kind === 'rejected' ? 'refused' : 'stands';
-    const standing = this.refusals.standingOf(id);
-    if (standing !== 'unknown' || !neededBy?.own || !neededBy.update.needs?.undoes) return standing;
+    const needs = neededBy?.update.needs;
+    if (held && !isAnother) return standingWith(id, held.execution.outcome, needs);
+    const standing = this.refusals.standingOf(id, needs);
+    if (standing !== 'unknown' || !neededBy?.own || !needs?.undoes) return standing;
     // The server remembers more outcomes than a device does after a snapshot or a restart. Until it
     // has decided, an undo stays as it was shown, so that no part of its step comes back.
     return neededBy.refusal ?? this.conflicts.get(id) ? 'unknown' : 'stands';

@@ -16,7 +16,7 @@
  * says for which commits the results are complete. If there is a gap after these commits when a
  * space is opened, the coverage starts anew.
  */
-import { COVERAGE_KEY, isLaterTime, latestTimeKey } from '@oxbow/sdk/internal';
+import { COVERAGE_KEY, isLaterTime, latestTimeKey, standingWith } from '@oxbow/sdk/internal';
 import { OUTCOME_TABLE, outcomeEffect, outcomeIn, reissuedKey } from '@oxbow/sdk/model';
 import type { Standing, Tables } from '@oxbow/sdk/model';
 import { encodeEntry, encodeRow } from '@oxbow/sdk/protocol';
@@ -168,11 +168,11 @@ export class Outcomes {
     // A row with the result `applied` belongs to an update that was imported from a file. Another
     // update may have the same id.
     if (settled !== undefined && settled.outcome.kind !== 'applied') {
-      return settled.outcome.kind === 'rejected' ? 'refused' : 'stands';
+      return standingWith(id, settled.outcome, neededBy?.needs);
     }
     const since = sinceOnThisServer(this.#tables, this.since);
     const wouldBeHere = id.replica === neededBy?.id.replica && since <= neededBy.context.csn;
-    return wouldBeHere ? 'stands' : 'unknown';
+    return wouldBeHere ? standingWith(id, { kind: 'applied' }, neededBy.needs) : 'unknown';
   }
 
   /** True if all results that authors may not know are in the table. */
