@@ -6,6 +6,7 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { OxbowError } from '../../protocol/index.js';
 import { explain } from '../../protocol/data/explain.js';
+import { must } from './bad-app.js';
 import type { IndexFields, IndexPart, KeyField, NoIndexes, TableOf } from './inference.js';
 import type { Steps, StepsTo } from './step-types.js';
 import type { ListPart } from '../rows/table-shape.js';
@@ -30,6 +31,9 @@ export class TableDefinition {
   readonly writer: string | undefined;
 
   constructor(options: LooseOptions | TableDefinition, writer?: string) {
+    must(!('constraints' in options), explain(
+      "a table has no option `constraints`. Move its function to defineApp({ constraints: { tableName: … } })",
+    ));
     this.writer = writer;
     this.key = options.key;
     this.indexes = options.indexes ?? {};

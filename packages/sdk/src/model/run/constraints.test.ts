@@ -491,3 +491,10 @@ describe('defineApp', () => {
     expect(next.constraintsByTable).toEqual(app.constraintsByTable);
   });
 });
+
+test('a table refuses the option `constraints`, which belongs to the app', () => {
+  const options = { key: 'id', constraints: () => false } as const;
+  const refusal = { code: 'bad-app', message: expect.stringContaining('defineApp({ constraints') };
+  expect(() => table<Note>(options)).toThrow(expect.objectContaining(refusal));
+  expect(() => table<Note>()(options)).toThrow(expect.objectContaining(refusal));
+});
