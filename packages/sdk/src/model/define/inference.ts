@@ -181,8 +181,9 @@ export interface TableTx<R, In, K, I> extends TableReadTx<R, K, I> {
    */
   put(row: In): void;
   /**
-   * Like `put`, but never replaces a row. If the key is in use, the mutation stops there with
-   * `key-in-use`, which counts as a failed check, so the alternatives and `merge` are tried next.
+   * Like `put`, but never replaces a row. If the key is in use, it throws the rejection
+   * `key-in-use`. Unless you catch it, that counts as a failed check, so the alternatives and
+   * `merge` are tried next.
    *
    * Errors: those of `put`.
    */

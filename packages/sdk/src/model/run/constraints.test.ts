@@ -275,6 +275,18 @@ describe('insert', () => {
     expect(run((tx) => [1, 2].forEach(() => tx.note.insert({ id: 'new' }))).outcome).toEqual(inUse);
   });
 
+  test('lets a mutation that catches the rejection go on without the row', () => {
+    const execution = run((tx) => {
+      try {
+        tx.booking.insert(blue('nine', 3));
+      } catch {
+        tx.booking.insert(blue('other', 3));
+      }
+    });
+    expect(execution.outcome).toEqual(APPLIED);
+    expect(written(execution)).toEqual([blue('other', 3)]);
+  });
+
   test('takes a key that the update has freed', () => {
     const execution = run((tx) => {
       tx.booking.delete('nine');
