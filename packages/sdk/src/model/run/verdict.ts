@@ -2,7 +2,7 @@
 import { explain } from '../../protocol/data/explain.js';
 import { OxbowError } from '../../protocol/index.js';
 import { Rejection } from '../define/rejection.js';
-import { mustBeDone } from '../values/synchronous.js';
+import { isPromise } from '../values/synchronous.js';
 
 /** A thrown rejection counts like a returned one. Any other error is thrown again. */
 export function mustBeRejection(thrown: unknown): Rejection {
@@ -17,7 +17,9 @@ export function mustBeRejection(thrown: unknown): Rejection {
 export function refusalIn(verdict: true | Rejection, rule: string): Rejection | undefined {
   if (verdict === true) return undefined;
   if (verdict instanceof Rejection) return verdict;
-  mustBeDone(verdict);
+  if (isPromise(verdict)) {
+    throw misbehaved(explain(() => `${rule} must be synchronous, but it returned a promise`));
+  }
   throw misbehaved(explain(() => `${rule} must return true, false or reject(…)`));
 }
 
