@@ -123,7 +123,8 @@ describe('constraints hold', () => {
     const book = (replica: Replica<typeof app>) =>
       replica.transact(['team'], { id: 'twin' }, (tx) => tx.in('team').booking.put(blue('twin', 9)));
     expect(await book(annsDevice)).toEqual(NOT_UNIQUE);
-    await expect(book(await stage.device('older', { app: roomsApp(false) }))).rejects.toMatchObject({ code: 'not-unique' });
+    await expect(book(await stage.device('older', { app: roomsApp(false) })))
+      .rejects.toMatchObject({ code: 'not-unique', detail: { table: 'booking', index: 'bySlot' } });
     await committed(ann.mutate.move({ id: 'nine', hour: 8 }));
     expect(await book(annsDevice)).toMatchObject({ kind: 'applied' });
   });

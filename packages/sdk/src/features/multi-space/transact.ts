@@ -214,7 +214,8 @@ function refusedBy({ code, detail }: Extract<FinalOutcome, { kind: 'rejected' }>
   }
   const message = typeof detail === 'object' && detail !== null && 'message' in detail
     ? String(detail.message) : `Its code is '${code}'.`;
-  return new OxbowError(code, `The server refused the work of \`transact\`. ${message}`);
+  const error = new OxbowError(code, `The server refused the work of \`transact\`. ${message}`);
+  return detail === undefined ? error : Object.assign(error, { detail });
 }
 
 function tooLate(

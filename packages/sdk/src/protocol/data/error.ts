@@ -14,6 +14,8 @@ export class OxbowError extends Error {
   readonly [MARK] = true;
   /** Identifies the kind of error, and stays the same in later versions. See docs/errors.md. */
   readonly code: string;
+  /** If the server has rejected the work of `replica.transact`, the `detail` of that rejection. */
+  declare readonly detail?: unknown;
   constructor(code: string, message: string, options?: { cause?: unknown }) {
     // A page that was built for production lacks some messages (explain.ts).
     super(message || `See '${code}' in @oxbow/sdk/docs/errors.md. A development build says more.`, options);
