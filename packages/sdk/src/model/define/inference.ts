@@ -371,13 +371,13 @@ export interface MutationOptions<T, S, Names = string, N = string> {
     tx: TxOf<T>, args: ArgsOut<S>, context: MutationContext,
   ) => void | Rejection | Hints['write'];
   /**
-   * Returns other arguments to try, in order of preference, if the original ones fail the check.
-   * Each alternative goes through `check` too.
+   * Returns other arguments to try, in order of preference, if the original ones fail the check or
+   * break a constraint. Each alternative goes through `check` and the constraints too.
    */
   readonly alternatives?: (args: ArgsOut<S>, context: MutationContext) => readonly ArgsOut<S>[];
   /**
-   * Runs if the original arguments and all alternatives fail the check. By default, the update is
-   * rejected with the reason that `check` gave, or with `check-failed`.
+   * Runs if the original arguments and all alternatives fail the check or break a constraint. By
+   * default, the update is rejected with the reason of the original arguments.
    *
    * It runs whichever rule has failed, even one in `server.check`, and only constraints check what
    * it writes. So return `context.rejection` unless it has the code that you mean to resolve.
