@@ -48,6 +48,21 @@ describe('a request that is applied twice', () => {
     }
   });
 
+  test('is not mistaken for a repeat that only notes what its author had seen', () => {
+    const record = (id: string): Effect => ({ table: '.transacted', key: `020454/${id}`, row: {} });
+    const repeatWith = (...effects: Effect[]) => () => {
+      const truth = new Truth({ keptEntries: 1 });
+      commit(truth, 'a', reissued);
+      commit(truth, 'c', reissued, { effects });
+    };
+    const note = record('.used.behind.c');
+
+    expect(repeatWith(note)).not.toThrow();
+    expect(repeatWith(note, ROW)).toThrow('no request is applied twice');
+    expect(repeatWith(note, record('.used.row'))).toThrow('no request is applied twice');
+    expect(repeatWith(record('.used.row'))).toThrow('no request is applied twice');
+  });
+
   test('is excused, and nothing else is, if the space was deleted in between', () => {
     const tally = newTally();
     const again = { ...original, formerly: idOf('a'), context: { csn: 2, vector: {} } };

@@ -331,7 +331,7 @@ export class Truth {
     if (entry.user !== null && entry.of === undefined) this.requests.push(entry);
     // If an update arrives a second time under another id, the server commits the second copy, too,
     // but this commit must change no row. It repeats the outcome, or says that it is in doubt.
-    const isIdle = entry.effects.length === 0
+    const isIdle = changesNothing(entry)
       && (isInDoubt(entry) || others.some(({ outcome }) => areEqual(withoutDetail(entry.outcome), withoutDetail(outcome))));
     if (other !== undefined && !isIdle && this.mayHaveMissed(other, entry)) {
       this.repeated.add(entry);
@@ -654,6 +654,18 @@ export function checkNoDoubleBooking(rows: RowsByTable, where: string): void {
 }
 
 /**
+ * Even a repeat notes which updates its author had seen, because the author's next updates don't
+ * name them again (`Overtaken.bequeathing`). Writing that note also deletes expired rows.
+ */
+export function changesNothing({ id, effects }: CommitEntry): boolean {
+  const [note, ...expired] = effects;
+  if (note === undefined) return true;
+  return String(keyValue(note.key)).endsWith(`/.used.behind.${id.replica}`)
+    && effects.every(({ table }) => table === TRANSACTED_TABLE)
+    && expired.every(({ row }) => row === null);
+}
+
+/**
  * Checks that each counter is the sum of all additions that were applied. Otherwise an update was
  * lost or applied twice.
  */
@@ -667,7 +679,7 @@ export function checkCounters(truth: Truth, rows: RowsByTable): void {
     const { at, formerly = entry.id, needs } = entry.body;
     const firsts = [`${updateKey(formerly)} ${at}`];
     if (needs?.undoes) firsts.push(`undo of ${updateKey(needs.undoes)}`);
-    if (entry.effects.length === 0 && firsts.some((first) => counted.has(first))) continue;
+    if (changesNothing(entry) && firsts.some((first) => counted.has(first))) continue;
     for (const first of firsts) counted.add(first);
     // reason: arguments of the simulated app's own mutation.
     const { id, by, amount } = entry.body.args as { id: string; by?: number; amount?: number };

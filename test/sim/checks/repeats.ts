@@ -10,7 +10,7 @@ import { updateKey, type CommitEntry } from '@oxbow/sdk/protocol';
 import { wishOf } from '../clients/wishes.js';
 import { userOf } from '../world/network.js';
 import type { Process } from '../world/world.js';
-import { firstIdOf, Violation, type Truth } from './checkers.js';
+import { changesNothing, firstIdOf, Violation, type Truth } from './checkers.js';
 import { count, type Tally } from './coverage.js';
 
 const FORGOTTEN = 'it came again after its space was deleted';
@@ -58,7 +58,7 @@ export class UndoChecks {
   #excuseOf(history: Truth, first: CommitEntry, again: CommitEntry): string | undefined {
     const isSameUndo = firstIdOf(first) === firstIdOf(again);
     if (isSameUndo || this.#mayBeUnaware(first, again)) {
-      if (again.effects.length === 0) return undefined;
+      if (changesNothing(again)) return undefined;
       if (history.wasDeletedBetween(first, again)) return FORGOTTEN;
     }
     throw new Violation('an update is undone once',
