@@ -30,11 +30,11 @@ test('the teams of an old database become workspaces with their issues', async (
   onTestFinished(() => postgres.close());
   await query(postgres.url, `
     create table team (id uuid, name text);
-    create table member (team_id uuid, user_id text, user_name text, role text);
+    create table member (team_id uuid, user_id integer, user_name text, role text);
     create table issue (team_id uuid, id text, title text);
     create table replicache_client (team_id uuid, id text, last_mutation_id bigint);
     insert into team values ('${TEAM}', 'Acme');
-    insert into member select id, 'ann', 'Ann', 'admin' from team;
+    insert into member select id, 1, 'Ann', 'admin' from team;
     insert into issue select id, 'a1', $$${TITLE}$$ from team;
     insert into replicache_client select id, 'c1', 7 from team;`);
   const cwd = writeExamples(PARENT);
@@ -49,8 +49,8 @@ test('the teams of an old database become workspaces with their issues', async (
   expect(await run(rehearse)).toContain('5 rows would be imported into 3 spaces');
   expect(await run(rehearse.replace('--dry-run', ''))).toContain('5 rows imported into 3 spaces');
 
-  const ann = await deviceOf(app, url, 'ann');
-  expect(await ann.rowsIn(homeSpace('ann'), 'workspace')).toEqual([{ id: TEAM, name: 'Acme' }]);
+  const ann = await deviceOf(app, url, '1');
+  expect(await ann.rowsIn(homeSpace('1'), 'workspace')).toEqual([{ id: TEAM, name: 'Acme' }]);
   const main = workspaceSpace(TEAM, 'main');
   expect(await ann.rowsIn(main, 'issue')).toEqual([{ id: 'a1', title: TITLE, votes: 0 }]);
   expect(await ann.rowsIn(main, 'oldClient')).toEqual([{ id: 'c1', last: 7 }]);

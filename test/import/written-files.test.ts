@@ -285,3 +285,23 @@ it('a team keeps its ID as a workspace, and can invite with it', async () => {
   const unfit = await reader.open(workspaceSpace('acme.com'));
   expect(() => createInvitation(unfit, 'member')).toThrow('whose ID must consist of');
 });
+
+it.each([
+  ['member', { user: 42, name: 'Ann', role: 'admin' }, '(user: must be a string'],
+  ['member', { user: 'ann', name: null, role: 'admin' }, '(name: must be a string'],
+  ['member', { user: 'ann', name: 'Ann' }, '(role: must be one of'],
+  ['member', { user: 'ann', name: 'Ann', role: 'owner' }, '(role: must be one of'],
+  ['member', { user: 'ann', name: 'Ann', role: 'admin', passwordHash: 'x' }, "has 'passwordHash'"],
+  ['workspace', { id: 7, name: 'Seven' }, '(id: must be a string'],
+  ['workspace', { id: '7', name: 'Seven', stripeKey: 'x' }, "has 'stripeKey'"],
+  ['formerWorkspace', { id: '7', notice: { reason: 'removed', name: 'Seven', key: 'x' } }, '(notice: must be'],
+  ['invitation', { id: 'a', role: 'admin', by: null, endsAt: 5, secret: 'x' }, "has 'secret'"],
+])('a row of `%s` that no mutation of workspaces would write is refused: %j', async (name, row, problem) => {
+  await expect(load([{ space: '{7}', table: name, row }])).rejects.toThrow(problem);
+});
+
+it('an export keeps the rows of workspaces that a written file could not have', async () => {
+  const row = { user: 'ann', name: 'Ann', role: 'former-role', colour: 'red' };
+  await load([{ table: 'member', row, appVersion: 2 }], { space: '{exported}' });
+  expect(await rowsIn('{exported}', 'member')).toEqual([row]);
+});

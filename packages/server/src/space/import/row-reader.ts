@@ -16,6 +16,7 @@ import { badLine } from './bad-line.js';
 import { constraintClaims, keyClaim, type Claim } from './claims.js';
 import type { RowItem } from './export-lines.js';
 import { effectOfPlain, type PlainRules, type RowEffect } from './plain-rows.js';
+import { withWorkspaceSchema } from './workspace-schemas.js';
 
 export interface RowRules extends PlainRules {
   /** The version of the app that wrote the rows. Default: that of the server. */
@@ -61,7 +62,8 @@ export class RowReader {
     const { dates, isUnchecked = false, statedVersion } = this.#rules;
     // An older command doesn't give the origin, but only an export states its version.
     const origin = this.#rules.origin ?? (statedVersion === undefined ? 'written' : 'exported');
-    const shape = this.#app.shapes.get(table);
+    const declared = this.#app.shapes.get(table);
+    const shape = declared && origin !== 'exported' ? withWorkspaceSchema(declared, this.#app) : declared;
     const version = this.#versionOf(item);
     // The schema describes a row after its last step, and an older app may have had another one.
     const isOlder = origin === 'exported' ? version < this.#app.version : hasStepAfter(shape, version);
