@@ -49,6 +49,18 @@ const app = defineApp({
       references: { room: 'room' },
       migrate: { 2: ({ place, ...booking }: { id: string; place: string; hour: number }) => ({ ...booking, room: place }) },
     }),
+    note: table({
+      schema: z.object({ id: z.string(), text: z.string(), at: z.date().optional(), kind: z.enum(['a']).optional() }),
+      key: 'id',
+      migrate: { 2: ({ body, ...note }: { id: string; body: string }) => ({ ...note, text: body.trim() }) },
+    }),
+    typed: table({
+      schema: z.object({
+        id: z.string(), text: z.string(), at: z.date(), any: z.unknown(),
+        days: z.set(z.date()), byDay: z.map(z.string(), z.date()),
+      }).partial().required({ id: true }),
+      key: 'id',
+    }),
     page: table({ schema: z.object({ id: z.number(), text: z.string().default('x'.repeat(20_000)) }), key: 'id' }),
   },
   mutations: {
@@ -68,7 +80,7 @@ let reader: Replica<typeof app>;
 
 const deviceOf = (user: string) => openReplica({ app, user, storage: memory(), sync: [serverAt(url, { token: user })] });
 const give: Give = (space, order) => giveThrough({ url, adminTokenFile })(space, order);
-const rowsIn = (space: string, name: 'task' | 'page' | 'booking' | 'member' = 'task') =>
+const rowsIn = (space: string, name: 'task' | 'page' | 'booking' | 'member' | 'note' | 'typed' = 'task') =>
   reader.read([space], (tx) => tx.in(space)[name].all(), WAIT);
 const task = (row: Record<string, unknown>, space?: unknown) => ({ space, table: 'task', row });
 
@@ -304,4 +316,15 @@ it('an export keeps the rows of workspaces that a written file could not have', 
   const row = { user: 'ann', name: 'Ann', role: 'former-role', colour: 'red' };
   await load([{ table: 'member', row, appVersion: 2 }], { space: '{exported}' });
   expect(await rowsIn('{exported}', 'member')).toEqual([row]);
+});
+
+it.each([
+  [{ body: 5 }, /cannot be migrated from version 1.*trim/],
+  [{ body: 'a', at: 5 }, /cannot be migrated from version 1.*at: /],
+  [{ body: 'a', kind: 'unknown' }, /migrated from version 1.*kind: /],
+  [{ body: 'a', passwordHash: 'x' }, /is migrated from version 1, and then has 'passwordHash'/],
+])('the older row %j is refused for what its step makes of it', async (fields, problem) => {
+  const lines = [{ space: 'steps', table: 'note', row: { id: 'a', ...fields } }];
+  await expect(load(lines, { appVersion: 1, dryRun: true })).rejects.toThrow(problem);
+  await load(lines, { appVersion: 1, dryRun: true, unchecked: true });
 });

@@ -6,11 +6,11 @@
  * a schema that converts values would convert them twice.
  */
 import {
-  asType, fieldsDroppedBy, holderOf, looksLikeDate, putAlone, type Path,
+  acceptResult, asType, fieldsDroppedBy, holderOf, looksLikeDate, putAlone, runSteps, type Path,
 } from '@oxbow/sdk/internal';
 import { keyOfRow, sameValue, type TableShape } from '@oxbow/sdk/model';
 import { errorMessage, OxbowError, type Effect, type Row } from '@oxbow/sdk/protocol';
-import { badLine, quoted } from './bad-line.js';
+import { BadLine, badLine, quoted } from './bad-line.js';
 import type { RowItem } from './export-lines.js';
 
 export const ORIGINS = ['exported', 'written', 'mixed'] as const;
@@ -63,6 +63,35 @@ export function effectOfPlain(
       'unclear whether this one has been through the schema. Write it as it should be stored.');
   }
   return effect;
+}
+
+/**
+ * An older row is stored as it is, and its space migrates it later. By then it is too late to
+ * refuse it, and a migration keeps the fields that the schema doesn't know.
+ * Errors: `import-invalid`.
+ */
+export function mustMigrate(
+  shape: TableShape, row: Row, number: number, versions: { from: number; to: number },
+): void {
+  const { from, to } = versions;
+  let result: Row;
+  try {
+    result = runSteps(shape, row, from, to);
+    acceptResult(shape, row, result, to);
+  } catch (error) {
+    throw badLine(number, `has a row of '${shape.name}' that cannot be migrated from version ${from}. Correct the row, ` +
+      `the step or --dates. The cause: ${errorMessage(error).slice(0, 500)}`, `step ${shape.name}`);
+  }
+  try {
+    // A migration tolerates some stored values that `put` refuses.
+    const [issue] = issuesIn(shape, result);
+    if (issue !== undefined) throw misfit(number, shape.name, issue);
+    asPut(shape, result, number);
+  } catch (error) {
+    if (!(error instanceof BadLine)) throw error;
+    const { what, kind } = error.mistake;
+    throw badLine(number, `is migrated from version ${from}, and then ${what}`, `migrated ${kind}`);
+  }
 }
 
 function misfit(number: number, table: string, { path, message }: Issue): OxbowError {

@@ -15,7 +15,7 @@ import { OVERTAKEN_TABLE } from '../shown/overtaken.js';
 import { badLine } from './bad-line.js';
 import { constraintClaims, keyClaim, type Claim } from './claims.js';
 import type { RowItem } from './export-lines.js';
-import { effectOfPlain, type PlainRules, type RowEffect } from './plain-rows.js';
+import { effectOfPlain, mustMigrate, type PlainRules, type RowEffect } from './plain-rows.js';
 import { withWorkspaceSchema } from './workspace-schemas.js';
 
 export interface RowRules extends PlainRules {
@@ -68,7 +68,13 @@ export class RowReader {
     // The schema describes a row after its last step, and an older app may have had another one.
     const isOlder = origin === 'exported' ? version < this.#app.version : hasStepAfter(shape, version);
     const rules = { dates, origin, isUnchecked: isUnchecked || isOlder };
-    return this.#asApp(table, number, () => effectOfPlain(item, number, shape, rules));
+    return this.#asApp(table, number, () => {
+      const effect = effectOfPlain(item, number, shape, rules);
+      if (shape !== undefined && isOlder && origin !== 'exported' && !isUnchecked) {
+        mustMigrate(shape, effect.row, number, { from: version, to: this.#app.version });
+      }
+      return effect;
+    });
   }
 
   claimsOf(item: RowItem, effect: RowEffect, number: number): readonly Claim[] {
