@@ -328,3 +328,31 @@ it.each([
   await expect(load(lines, { appVersion: 1, dryRun: true })).rejects.toThrow(problem);
   await load(lines, { appVersion: 1, dryRun: true, unchecked: true });
 });
+
+it.each([
+  '2030-01-31T12:00:00.000Z', '2030-01-31T12:00:00Z', '2030-01-31T12:00:00.000456+00:00', '2030-01-31 13:00:00+01',
+])('%s is a date wherever the schema or --dates says so', async (text) => {
+  const at = new Date('2030-01-31T12:00:00Z');
+  const space = `dates/${text.replace(' ', '_')}`;
+  const lines = [
+    { space, table: 'typed', row: { id: 'a', text, at: text, any: text, days: [text], byDay: [[text, text]] } },
+    { space, table: 'note', row: { id: 'a', body: 'b', at: text } },
+  ];
+  await expect(load(lines, { appVersion: 1 })).rejects.toThrow(/^Line 1 .*'any'.*--dates[^]*Line 2 .*'at'.*--dates/);
+  await load(lines, { appVersion: 1, dates: 'dates' });
+  expect(await rowsIn(space, 'typed'))
+    .toEqual([{ id: 'a', text, at, any: at, days: new Set([at]), byDay: new Map([[text, at]]) }]);
+  expect(await rowsIn(space, 'note')).toEqual([{ id: 'a', text: 'b', at }]);
+});
+
+it('a text in an export stays a text, even if a written file could mean a date by it', async () => {
+  const row = { id: 'a', any: '2030-01-31T12:00:00Z' };
+  await load([{ table: 'typed', row, appVersion: 2 }], { space: 'date-text' });
+  expect(await rowsIn('date-text', 'typed')).toEqual([row]);
+});
+
+it('a refused date names the format, and another refused value does not', async () => {
+  const typed = (row: object) => load([{ space: 'format', table: 'typed', row: { id: 'a', ...row } }]);
+  await expect(typed({ at: '2030-01-31' })).rejects.toThrow('in RFC 3339 format');
+  await expect(typed({ text: 5 })).rejects.toThrow(/\)\. If an older app/);
+});

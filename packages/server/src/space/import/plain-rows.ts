@@ -43,11 +43,16 @@ export function effectOfPlain(
   const issuesOf = (): readonly Issue[] => (isUnchecked ? [] : issuesIn(shape, row));
   if (!hasTypes) restoreTypes(row, issuesOf);
   const [issue] = issuesOf();
-  if (issue !== undefined) throw misfit(number, table, issue);
+  if (issue !== undefined) {
+    const takesDate = tryTypes(row, [issue.path], () => [new Date(DATE_EXAMPLE)], issuesOf);
+    for (const { undo } of takesDate) undo();
+    throw misfit(number, table, issue, takesDate.length > 0 ? DATE_ADVICE : '');
+  }
 
   const isPut = !isUnchecked && origin !== 'exported';
   const effectNow = (): RowEffect => (isPut ? asPut(shape, row, number) : asIs(shape, row, number));
-  const unsure = hasTypes ? [] : datesIn(row, []);
+  // An export writes each date in one form, so its other texts are known to be texts.
+  const unsure = hasTypes ? [] : datesIn(row, [], origin === 'exported' ? looksLikeDate : isDateText);
   const changes = tryTypes(row, unsure, (text) => asType(text, 'Date'), issuesOf);
   const [first] = changes;
   const asDates = first !== undefined && dates === undefined && isPut ? effectNow() : undefined;
@@ -94,10 +99,13 @@ export function mustMigrate(
   }
 }
 
-function misfit(number: number, table: string, { path, message }: Issue): OxbowError {
+const DATE_EXAMPLE = '2030-01-31T12:00:00Z';
+const DATE_ADVICE = `Write a date as a string in RFC 3339 format, with its time and zone, as in ${DATE_EXAMPLE}. `;
+
+function misfit(number: number, table: string, { path, message }: Issue, advice = ''): OxbowError {
   const field = path.filter((step) => typeof step === 'string').join('.');
   return badLine(number, `does not fit the schema of '${table}' (${path.join('.').slice(0, 200)}: ${message.slice(0, 500)}). ` +
-    'If an older app wrote the row, give --app-version. --unchecked takes rows as they are.', `schema ${table} ${field}`);
+    `${advice}If an older app wrote the row, give --app-version. --unchecked takes rows as they are.`, `schema ${table} ${field}`);
 }
 
 function asIs(shape: TableShape, row: Row, number: number): RowEffect {
@@ -131,13 +139,27 @@ function asPut(shape: TableShape, row: Row, number: number): RowEffect {
 
 type Guess = (json: unknown) => readonly unknown[];
 
+type DateTest = (json: unknown) => boolean;
+
+/** The pattern spares most texts the parsing. */
+const isDateText: DateTest = (json) =>
+  typeof json === 'string' && /^[\d+-]{10}/.test(json) && asType(json, 'Date').length > 0;
+
 /** The path of an issue ends at a union, and may not lead into a set or a map. */
+const guessesWith = (isDate: DateTest): Guess[] => [
+  (json) => (datesIn(json, [], isDate).length > 0 ? [withDates(json, isDate)] : []),
+  (json) => asType(withDates(json, isDate), 'Set'),
+  (json) => asType(withDates(json, isDate), 'Map'),
+  // The keys of a map may be texts that look like dates.
+  (json) => asType(json, 'Map').filter((map) => map instanceof Map)
+    .map((map) => new Map([...map].map(([key, item]) => [key, withDates(item, isDate)]))),
+];
+
+/** The dates of an export come first, because they may stand beside texts in the other forms. */
 const GUESSES: readonly Guess[] = [
-  (json) => (datesIn(json, []).length > 0 ? [withDates(json)] : []),
-  (json) => asType(json, 'Date'),
-  (json) => asType(json, 'bigint'),
-  ...['Set', 'Map'].flatMap((type): Guess[] =>
-    [(json) => asType(json, type), (json) => asType(withDates(json), type)]),
+  ...['Date', 'bigint', 'Set', 'Map'].map((type): Guess => (json) => asType(json, type)),
+  ...guessesWith(looksLikeDate),
+  ...guessesWith(isDateText),
 ];
 
 /** Tries the other types for the values that the schema refuses. */
@@ -190,17 +212,18 @@ function issuesIn({ schema }: TableShape, row: Row): readonly Issue[] {
   }
 }
 
-function datesIn(value: unknown, path: Path): readonly Path[] {
-  if (looksLikeDate(value)) return [path];
+function datesIn(value: unknown, path: Path, isDate: DateTest): readonly Path[] {
+  if (isDate(value)) return [path];
   if (typeof value !== 'object' || value === null) return [];
-  return Object.entries(value).flatMap(([step, item]) => datesIn(item, [...path, step]));
+  return Object.entries(value).flatMap(([step, item]) => datesIn(item, [...path, step], isDate));
 }
 
-function withDates(json: unknown): unknown {
-  if (looksLikeDate(json)) return new Date(json);
-  if (Array.isArray(json)) return json.map(withDates);
+function withDates(json: unknown, isDate: DateTest): unknown {
+  if (isDate(json)) return asType(json, 'Date')[0];
+  if (Array.isArray(json)) return json.map((item) => withDates(item, isDate));
   const isPlain = typeof json === 'object' && json !== null &&
     Object.getPrototypeOf(json) === Object.prototype;
   if (!isPlain) return json;
-  return Object.fromEntries(Object.entries(json).map(([name, item]) => [name, withDates(item)]));
+  return Object.fromEntries(
+    Object.entries(json).map(([name, item]) => [name, withDates(item, isDate)]));
 }
