@@ -12,6 +12,18 @@ test('an integer that a number would round is refused', () => {
   }
 });
 
+test.each([
+  '9007199254740993.0', '9.007199254740993e15', '12345678901234567.89', '1e999', '-1E+999', '1e-999',
+])('%s is refused, because a number would be another value', (written) => {
+  expect(() => rowOf(`"row":{"n":${written}}`)).toThrow(`Line 7 has the value ${written}, which`);
+});
+
+test.each([
+  '9007199254740992.0', '1180591620717411303424', '1.50e300', '0.0e5', '-0', '0.1000000000000000055',
+])('%s is taken', (written) => {
+  expect(rowOf(`"row":{"n":${written},"m":1e3}`)).toEqual({ n: Number(written), m: 1000 });
+});
+
 test('long numbers that an export writes, and digits in texts, are taken', () => {
   const row = { a: 2 ** 53 + 2, b: 1.2345678901234567e20, c: 0.12345678901234567, d: '"9007199254740993', e: 1e300 };
   expect(rowOf(`"row":${JSON.stringify(row)}`)).toEqual(row);

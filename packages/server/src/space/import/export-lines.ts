@@ -123,15 +123,26 @@ export const isVersion = (value: unknown): value is number | undefined =>
 
 /** `JSON.parse` rounds a long integer, such as an id of another database, without a word. */
 function mustNotRound(text: string, number: number): void {
-  if (!/\d{16}/.test(text)) return;
+  if (!/\d{16}|\d[eE][+-]?\d/.test(text)) return;
   const outsideTexts = text.replace(/\\./g, '').replace(/"[^"]*"/g, '');
-  const rounded = outsideTexts.match(/-?[\d.eE+-]{16,}/g)
-    ?.find((found) => /^-?\d+$/.test(found) && String(Number(found)) !== found &&
-      (!Number.isFinite(Number(found)) || BigInt(Number(found)) !== BigInt(found)));
+  const rounded = outsideTexts.match(/-?\d[\d.eE+-]*/g)?.find((written) => !isKept(written));
   if (rounded === undefined) return;
-  throw badLine(number, `has the integer ${rounded.slice(0, 40)}, which a number cannot hold exactly. Put it in quotes: ` +
+  const what = /^-?\d+$/.test(rounded) ? 'integer' : 'value';
+  throw badLine(number, `has the ${what} ${rounded.slice(0, 40)}, which a number cannot hold exactly. Put it in quotes: ` +
     'it is then a text, or a bigint if the schema or `types` says so.', 'integer');
 }
+
+/** A fraction may be rounded, like 0.1, but only where numbers still have every integer. */
+function isKept(written: string): boolean {
+  const value = Math.abs(Number(written));
+  if (!Number.isFinite(value)) return false;
+  if (value > 0 && value <= Number.MAX_SAFE_INTEGER) return true;
+  const digits = significantDigits(written);
+  return [value, BigInt(value)].some((kept) => significantDigits(String(kept)) === digits);
+}
+
+const significantDigits = (written: string): string =>
+  /^-?0*(\d*[1-9])?/.exec(written.replace('.', ''))?.[1] ?? '';
 
 /** Checks the row as every reader of its commit will. Errors: `import-invalid`. */
 export function mustBeStorable(
