@@ -1,7 +1,9 @@
 /** `oxbow space import` into a single server. The other ways to run one are in test/ways. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { execFile } from 'node:child_process';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { memory, server as serverAt } from '@oxbow/sdk/node';
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
@@ -173,3 +175,25 @@ it('rows of an older app are migrated once, and those of a newer or another app 
   await reader.close();
   await serve();
 });
+
+it.each([0, 500])('a space whose import was stopped after %i rows cannot be exported until it has ended', async (count) => {
+  const space = `half/${count}`;
+  const stopping: Give = (name, order) =>
+    (order.step === 'put' && order.from === count ? Promise.reject(new Error('killed')) : give(name, order));
+  await expect(load(rooms(501), space, {}, stopping)).rejects.toThrow('killed');
+  const refused = await operate(`space/rows?name=${space}`);
+  expect(refused.status).toBe(409);
+  expect(await refused.json()).toMatchObject({ code: 'space-importing' });
+
+  await server?.close();
+  server = undefined;
+  const to = join(folder, 'half.jsonl');
+  const command = join(import.meta.dirname, '../../node_modules/.bin/oxbow');
+  await expect(promisify(execFile)(command, ['space', 'export', space, '--data', join(folder, 'data'), '--to', to]))
+    .rejects.toThrow('code: space-importing');
+  expect(existsSync(to)).toBe(false);
+
+  await serve();
+  await load(rooms(501), space);
+  expect((await (await operate(`space/rows?name=${space}`)).text()).trim().split('\n')).toHaveLength(501);
+}, 60_000);

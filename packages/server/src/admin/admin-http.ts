@@ -234,7 +234,10 @@ function answerSpace(
       // reason: these lines are `SpaceDetails`, perhaps from another node.
       const details = await readJson(Readable.from(lines)) as SpaceDetails;
       return json(response, 200, { ...details, leader: options.leaderOf(space) ?? null });
-    }).catch((error: unknown) => json(response, 500, failure(error)));
+    }).catch((error: unknown) => {
+      const answer = failure(error);
+      json(response, answer.code === 'space-importing' ? 409 : 500, answer);
+    });
   }
 }
 

@@ -1,7 +1,8 @@
 /** Counts the rows and bytes of each space, for operators. */
 import { decodeStoredRows, isAboutForm } from '@oxbow/sdk/internal';
 import { decodeRows, encodeRow, type SpaceId } from '@oxbow/sdk/protocol';
-import { SpaceLines } from '../space/import/row-line.js';
+import { IMPORT_TABLE } from '../space/import-mark.js';
+import { mustHaveEnded, SpaceLines } from '../space/import/row-line.js';
 import { SERVER_REPLICA } from '../space/running/migrate.js';
 import type { RowBatch, StateStore, StoredSpace } from '../space/store/state-store.js';
 import type { StateExport } from '../snapshots/state-transfer.js';
@@ -105,11 +106,15 @@ export type SpacePart = 'details' | 'rows' | 'log';
 /** Text that another node may still be sending. */
 export type Lines = Iterable<string> | AsyncIterable<Uint8Array>;
 
-/** Errors: `store-damaged`. Undefined: as `readSpace`. */
+/** Errors: `store-damaged`, `space-importing`. Undefined: as `readSpace`. */
 export async function readPart(
   store: Pick<StateStore, 'load' | 'readRowBatches'>, space: SpaceId, part: SpacePart,
 ): Promise<Iterable<string> | undefined> {
   const batches = part === 'rows' ? await batchesOf(store, space) : [];
+  // The lines are made only while they are sent, when it is too late to answer with an error.
+  for (const { json } of batches.filter(({ table }) => table === IMPORT_TABLE)) {
+    for (const [, mark] of decodeStoredRows(new TextDecoder().decode(json))) mustHaveEnded(mark);
+  }
   if (batches.some(({ table }) => isOfApp(table))) return linesOfBatches(batches);
   // Only a load can tell an empty space from an unknown or deleted one.
   const stored = await readSpace(store, space);
@@ -184,7 +189,10 @@ export function rowLinesIn(records: readonly TravellingRecord[], lines: SpaceLin
 }
 
 const inExportOrder = <T extends { readonly table: string }>(parts: readonly T[]): readonly T[] =>
-  [isAboutForm, isOfApp].flatMap((isDue) => parts.filter(({ table }) => isDue(table)));
+  [isAboutImport, isAboutForm, isOfApp]
+    .flatMap((isDue) => parts.filter(({ table }) => isDue(table)));
+
+const isAboutImport = (table: string): boolean => table === IMPORT_TABLE;
 
 const rowsOf = ({ rows }: StoredSpace): StoredSpace['rows'] =>
   rows.filter(({ table }) => isOfApp(table));

@@ -6,8 +6,16 @@
  */
 import { FAILED_KEY, MIGRATION_TABLE, withTypes } from '@oxbow/sdk/internal';
 import { FIRST_FORM, FORM_TABLE, formAt, formOf } from '@oxbow/sdk/model';
-import type { KeyText, Row } from '@oxbow/sdk/protocol';
+import { OxbowError, type KeyText, type Row } from '@oxbow/sdk/protocol';
+import { IMPORT_TABLE, importMarkOf, SPACE_IMPORTING } from '../import-mark.js';
 import { FailureList } from '../running/failure-list.js';
+
+/** Takes the row of `IMPORT_TABLE`. Errors: `space-importing`. */
+export function mustHaveEnded(mark: Row): void {
+  if (importMarkOf({ row: () => mark })?.endCsn !== undefined) return;
+  throw new OxbowError(SPACE_IMPORTING.code, 'The import of this space has not ended, so an export could lack rows. ' +
+    'Let `oxbow space import` finish, or run it again.');
+}
 
 /** Writes the lines of `oxbow space export`. It must get the server's own tables first. */
 export class SpaceLines {
@@ -15,8 +23,9 @@ export class SpaceLines {
   #form = FIRST_FORM;
   #failures: FailureList | undefined;
 
-  /** Returns an empty text for a row that isn't the app's. */
+  /** Returns an empty text for a row that isn't the app's. Errors: `space-importing`. */
   lineOf(table: string, key: KeyText, row: Row): string {
+    if (table === IMPORT_TABLE) mustHaveEnded(row);
     if (table === FORM_TABLE) this.#form = formOf({ row: () => row });
     if (table === MIGRATION_TABLE && key === FAILED_KEY) {
       this.#failures = new FailureList({ row: () => row });
