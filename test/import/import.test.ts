@@ -197,3 +197,10 @@ it.each([0, 500])('a space whose import was stopped after %i rows cannot be expo
   await load(rooms(501), space);
   expect((await (await operate(`space/rows?name=${space}`)).text()).trim().split('\n')).toHaveLength(501);
 }, 60_000);
+
+it('an import that is repeated after the rollback of a migration is told `app-older`, and is not retried', async () => {
+  await serve(2);
+  await load(rooms(1, ['ann']), 'rolled-back');
+  await serve(1);
+  await expect(load(rooms(1, ['ann']), 'rolled-back')).rejects.toMatchObject({ code: 'app-older' });
+});

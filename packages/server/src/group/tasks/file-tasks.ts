@@ -47,6 +47,12 @@ export interface TaskTools {
 
 type Order<Kind> = FileOrder & { readonly kind: Kind };
 
+/** Unlike the other reasons why a space doesn't open, this one lasts until the next release. */
+interface AppOlder {
+  readonly code: 'app-older';
+  readonly message: string;
+}
+
 interface Task {
   readonly space: SpaceId;
   readonly guest: Guest;
@@ -99,8 +105,8 @@ export class FileTasks {
 
   /** The steps come from outside, so that a primary in a page does not load them. */
   beginImport<Answer>(
-    space: SpaceId, steps: TaskSteps<Answer>, done: (answer: Answer | FileRefusal) => void,
-    patienceMs = IMPORT_MS,
+    space: SpaceId, steps: TaskSteps<Answer>,
+    done: (answer: Answer | FileRefusal | AppOlder) => void, patienceMs = IMPORT_MS,
   ): void {
     const tools: TaskTools = {
       config: this.#node.config,
@@ -111,7 +117,8 @@ export class FileTasks {
       closeToOthers: (actor) => this.#group.spaces.closeToOthers(actor.space),
       readPast: (ask) => this.#readPast({ ...ask, space }),
     };
-    this.#begin(space, (actor) => steps(actor, tools), done, { patienceMs, isImporter: true });
+    const options = { patienceMs, isImporter: true, onAppOlder: done };
+    this.#begin<Answer>(space, (actor) => steps(actor, tools), done, options);
   }
 
   *#readPast(ask: Pick<PastAsk, 'space' | 'atUs' | 'after'>): Steps<PastFound | string> {
@@ -129,14 +136,19 @@ export class FileTasks {
   #begin<Answer>(
     space: SpaceId, steps: (actor: SpaceActor) => Steps<Answer>,
     done: (answer: Answer | FileRefusal) => void,
-    { patienceMs, isImporter = false }: { patienceMs: number; isImporter?: boolean },
+    { patienceMs, isImporter = false, onAppOlder }: {
+      patienceMs: number; isImporter?: boolean; onAppOlder?: (refusal: AppOlder) => void;
+    },
   ): void {
     if (this.#tasks.size >= TASKS_MAX) return done(BUSY);
     const task: Task = {
       space, refuse: done, isDue: () => false, untilMs: this.#node.turn.elapsedMs + patienceMs,
       guest: {
         user: null, isImporter,
-        spaceRefused: (_, __, message) => this.#refuse(task, { ...BUSY, message }),
+        spaceRefused: (_, code, message) => {
+          if (code === 'app-older' && onAppOlder) this.#end(task, () => onAppOlder({ code, message }));
+          else this.#refuse(task, { ...BUSY, message });
+        },
         spaceReady: (actor) => {
           task.steps = carryOut(actor, steps(actor), done);
           task.isDue = NEXT_TURN;
