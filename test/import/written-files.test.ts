@@ -7,7 +7,8 @@ import {
 } from '@oxbow/sdk/node';
 import { limits, type SpaceId } from '@oxbow/sdk/protocol';
 import {
-  acceptInvitation, createInvitation, defineWorkspaces, homeSpace, workspaceRights, workspaceSpace,
+  acceptInvitation, createInvitation, defineWorkspaces, foundWorkspace, homeSpace, workspaceRights,
+  workspaceSpace,
 } from '@oxbow/sdk/workspaces';
 import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
@@ -355,4 +356,29 @@ it('a refused date names the format, and another refused value does not', async 
   const typed = (row: object) => load([{ space: 'format', table: 'typed', row: { id: 'a', ...row } }]);
   await expect(typed({ at: '2030-01-31' })).rejects.toThrow('in RFC 3339 format');
   await expect(typed({ text: 5 })).rejects.toThrow(/\)\. If an older app/);
+});
+
+it('a user who came before the import keeps their home, and an invitation adds the imported team to it', async () => {
+  const [boss, early] = await Promise.all([deviceOf('boss'), deviceOf('early')]);
+  onTestFinished(() => boss.close());
+  onTestFinished(() => early.close());
+  const home = await early.open(homeSpace('early'));
+  await foundWorkspace(home, { name: 'Mine', memberName: 'Early' }).receipt.until('committed');
+  const workspace = { id: 'late', name: 'Late' };
+  const lines = [
+    { space: '{late}', table: 'workspace', row: workspace },
+    ...['boss', 'early'].map((user) => ({ space: '{late}', table: 'member', row: { user, name: user, role: 'admin' } })),
+  ];
+  await expect(load([...lines, { space: homeSpace('early'), table: 'workspace', row: workspace }]))
+    .rejects.toThrow('leave its lines out');
+  await load(lines);
+
+  const members = await boss.open('{late}');
+  await members.read(() => undefined, WAIT);
+  const { code, receipt } = createInvitation(members, 'member');
+  await receipt.until('committed');
+  await acceptInvitation(home, { code, memberName: 'Early' }).receipt.until('committed');
+  const listed = await home.read((tx) => tx.workspace.all(), WAIT);
+  expect(listed.map(({ name }) => name).toSorted()).toEqual(['Late', 'Mine']);
+  expect(await rowsIn('{late}', 'member')).toMatchObject([{ role: 'admin' }, { user: 'early', role: 'admin' }]);
 });
