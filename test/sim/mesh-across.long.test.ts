@@ -8,4 +8,4 @@ test('an update follows the updates of peers that its author saw in other homes'
   mustHold(11, 21, MESH_ACROSS, [FOLLOWS_ACROSS]));
 
 test('a peer who stays away holds up nobody for good, however short the visits are', () =>
-  mustHold(4, 7, ABSENT_PEER, [FOLLOWS_ACROSS]));
+  mustHold(1, 7, ABSENT_PEER, [FOLLOWS_ACROSS]));

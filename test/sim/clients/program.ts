@@ -37,7 +37,7 @@ import { ProgramDisk } from './program-disk.js';
 import { withPresence } from './presences.js';
 import { Slips } from './slips.js';
 import { Undoer, type UndoingClient } from './undoer.js';
-import { CANNOT_UNDO, drawMutation, drawPlain, type Drawn } from './workload.js';
+import { CANNOT_UNDO, drawMutation, drawPlain, unlessImpossible, type Drawn } from './workload.js';
 
 /**
  * By how much the clock of a copied program differs from that of the original. Both may write
@@ -476,7 +476,8 @@ export class SimProgram implements Viewer, Customer {
     const { undos } = replica.insides.state;
     for (const { space: where, id } of this.#made.slice(-20)) {
       if (where !== name || pending.has(updateKey(id)) || undos.get(id) !== undefined) continue;
-      if (undos.doneFor(id) === undefined) this.#mustBeUndoable(space, id);
+      // The inverse of a reissued update is stored under its new id, which `checkUndo` finds.
+      if (!unlessImpossible(() => replica.checkUndo(id))) this.#mustBeUndoable(space, id);
     }
   }
 
@@ -498,7 +499,8 @@ export class SimProgram implements Viewer, Customer {
     // That needs loaded rows, the outcome that was shown, and no earlier copy of the update.
     const mayGetRowsFirst = swarm.firstLoadChars !== undefined && body.context.csn === 0;
     const mayGetBase = swarm.keptEntries < 1_000 || swarm.keptMs !== undefined || mayGetRowsFirst;
-    const isForeseen = body.name === 'add' && body.context.csn > 0 && !body.formerly && !body.needs;
+    const isReissued = truth.entries.some((one) => one.body?.formerly && firstIdOf(one) === firstIdOf(entry));
+    const isForeseen = body.name === 'add' && body.context.csn > 0 && !isReissued && !body.needs;
     if (mayGetBase && !(isForeseen && learnsOutcomes(swarm))) return;
     // The update may belong to version 2 of the app, and may have been settled while the program
     // ran version 1, which does not know the mutation.
