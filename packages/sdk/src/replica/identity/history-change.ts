@@ -25,7 +25,7 @@ import {
 } from './own-commits.js';
 import { dated } from './reissue.js';
 import {
-  forgottenError, isOwnCommit, isThereAfter, rolledBack, unverifiedError, type RolledBack,
+  forgottenError, inDoubt, isOwnCommit, isThereAfter, rolledBack, unverifiedError, type RolledBack,
 } from './rolled-back.js';
 
 /** The part of `SpaceState` that another history affects. */
@@ -134,8 +134,12 @@ export class HistoryChange {
   updateConflicts(before: Ledger, gone: RolledBack | undefined): void {
     const { ledger: after, layers: { base: tables }, user } = this.#state;
     const isThere = isThereAfter({ before, after, tables, user });
-    this.dropRolledBack(({ id, firstId = id, askedAt }) => isThere(firstId, askedAt));
     if (gone !== undefined) this.#rollBack(gone);
+    this.dropRolledBack((record) => {
+      const isBack = isThere(record.firstId ?? record.id, record.askedAt);
+      if (isBack === undefined) this.#settler.putConflict(inDoubt(record));
+      return isBack === true;
+    });
     if (gone?.hasOtherRun) this.#reportUnverified();
   }
 

@@ -218,7 +218,8 @@ test('an update is not rolled back if the other side of a split has committed it
   const update = { ...foreign(['anew', 1, 1], ['put', item('1', 'a')]), formerly };
   const { id, lamport, ...body } = update;
   const kept = [{ csn: 1, at: 1, id, lamport, user: 'ann', outcome: { kind: 'applied' }, effects: [], body }] as const;
-  const ledgerOf = (...ids: readonly UpdateId[]): Ledger => new Ledger(ids.map((one) => ({ ...one, user: 'ann' })));
+  const ledgerOf = (...ids: readonly UpdateId[]): Ledger =>
+    new Ledger(ids.map((one) => ({ ...one, user: 'ann', lamport, madeAt: update.at })));
   const lost = (before: Ledger, after: Ledger): number =>
     rolledBack({ kept, before, after, isOwn: () => true, user: 'ann' }).records.length;
   expect(lost(ledgerOf(id), ledgerOf(formerly))).toBe(0);
@@ -295,4 +296,44 @@ test('for a recovery, a pending update is placed after the timestamp of the last
   one.restart();
   expect(one.space.receiveBase(new Primary(shelfApp, 'restored-recover').base()).kind).toBe('ok');
   expect(one.space.tentative[0]?.context.was?.us).toBeGreaterThan(seen.timestampUs);
+});
+
+/** A commit of 'lost' that had the id me/1 first, and a restored server that lacks it. */
+function reissuedAndLost() {
+  const world = new Restored();
+  world.sync();
+  world.put('lost');
+  world.one.space.reissue(replicaId('renamed'));
+  world.sync();
+  world.primary.rollBack(0, 'restored');
+  const bringFromCopy = (count: number): void => {
+    for (let seq = 1; seq <= count; seq++) {
+      world.primary.receive([foreign(['me', seq, seq], ['put', item(`copy ${seq}`, 'a')])]);
+      world.primary.commit(0);
+    }
+  };
+  const download = () => expect(world.one.space.receiveBase(world.primary.base()).kind).toBe('ok');
+  return { world, bringFromCopy, download };
+}
+
+// The ledger has only the time of a replica's last update.
+const USES_BY_COPY = [{ count: 1, outcome: 'rolled-back' }, { count: 2, outcome: 'unknown' }];
+
+test.each(USES_BY_COPY)('a lost update is listed although a copy has used its first id: %j', ({ count, outcome }) => {
+  const { world, bringFromCopy, download } = reissuedAndLost();
+  bringFromCopy(count);
+
+  download();
+
+  expect(world.inbox).toEqual([['lost', outcome]]);
+});
+
+test.each(USES_BY_COPY)('a lost update stays listed when a copy uses its first id later: %j', ({ count, outcome }) => {
+  const { world, bringFromCopy, download } = reissuedAndLost();
+  download();
+  bringFromCopy(count);
+
+  download();
+
+  expect(world.inbox).toEqual([['lost', outcome]]);
 });

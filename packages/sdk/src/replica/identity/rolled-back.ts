@@ -58,21 +58,26 @@ export function rolledBack(restored: Restored): RolledBack {
     if (isOwn(id.replica)) forgotten--;
     const record = recordOf(entry);
     if (record === undefined) continue;
-    if (isThere(body?.formerly ?? id, record.askedAt)) hasOtherRun = true;
-    else if (entry.at <= unknownUntil) records.push({ ...record, outcome: { kind: 'unknown' } });
+    const isBack = isThere(body?.formerly ?? id, record.askedAt);
+    if (isBack) hasOtherRun = true;
+    else if (entry.at <= unknownUntil) records.push(inDoubt(record));
     else if (returns?.(entry)) returning.add(entry);
-    else records.push(record);
+    else records.push(isBack === undefined ? inDoubt(record) : record);
   }
   return { records, returning, forgotten, ...hasOtherRun && { hasOtherRun } };
 }
 
+export const inDoubt = (record: ConflictRecord): ConflictRecord =>
+  ({ ...record, outcome: { kind: 'unknown' } });
+
 /**
  * Returns a test of whether new rows include an update that looks lost. A peer may have brought it
  * under its first id, or it was committed under yet another one (the server's first-ids.ts).
+ * The test returns undefined if the number is used, but perhaps by the update of a copy.
  */
 export function isThereAfter(
   { before, after, tables, user }: Pick<Restored, 'before' | 'after' | 'tables' | 'user'>,
-): (first: UpdateId, madeAt: number) => boolean {
+): (first: UpdateId, madeAt: number) => boolean | undefined {
   const reissued = new Set<string>();
   for (const [, row] of tables?.rows(OUTCOME_TABLE) ?? []) {
     if (!row['first'] || row['user'] !== user || (row['kind'] ?? 'rejected') === 'rejected') continue;
@@ -82,8 +87,10 @@ export function isThereAfter(
   return (first, madeAt) => {
     const { replica, seq } = first;
     const isNew = before.seqOf(replica) < seq && seq <= after.seqOf(replica);
-    return reissued.has(`${updateKey(first)} ${madeAt}`)
-      || (isNew && (tables && outcomeIn(tables, first))?.outcome.kind !== 'rejected');
+    if (reissued.has(`${updateKey(first)} ${madeAt}`)) return true;
+    if (!isNew || (tables && outcomeIn(tables, first))?.outcome.kind === 'rejected') return false;
+    const last = after.markOf(replica);
+    return last?.seq === seq ? last.madeAt === madeAt : undefined;
   };
 }
 
