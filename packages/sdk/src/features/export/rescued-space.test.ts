@@ -257,6 +257,35 @@ describe('an id that a set-back device has used twice', () => {
     expect(receipt.outcome).toEqual({ kind: 'unknown' });
   });
 
+  test('does not count as applied because both copies have imported the same update after it', () => {
+    const [original, copy] = [new OneSpace(shelfApp), new OneSpace(shelfApp)];
+    original.space.mutate('put', item('sent'), 5_000);
+    const receipt = copy.space.mutate('put', item('never sent'), 1_000);
+    for (const { space } of [original, copy]) space.adopt([foreign(['laptop', 1, 1], ['put', item('imported')])]);
+    const server = new Primary(shelfApp, 'h', { user: () => 'ann' });
+    server.receive(original.space.tentative);
+    while (server.commit(0));
+
+    copy.space.receiveBase({ ...server.base(), outcomesSince: 0 });
+
+    expect(receipt.outcome).toEqual({ kind: 'unknown' });
+  });
+
+  test('does not count as applied because both copies have retried the same update after it', () => {
+    const [original, copy] = [new OneSpace(shelfApp), new OneSpace(shelfApp)];
+    original.space.mutate('put', item('sent'), 5_000);
+    const receipt = copy.space.mutate('put', item('never sent'), 1_000);
+    const { id: formerly } = foreign(['former', 1, 1], ['put', item('retried')]);
+    for (const { space } of [original, copy]) space.mutate('put', item('retried'), 500, { formerly });
+    const server = new Primary(shelfApp, 'h', { user: () => 'ann' });
+    server.receive(original.space.tentative);
+    while (server.commit(0));
+
+    copy.space.receiveBase({ ...server.base(), outcomesSince: 0 });
+
+    expect(receipt.outcome).toEqual({ kind: 'unknown' });
+  });
+
   test('is left to the server to judge, if the reader knows nothing of its replica', () => {
     const reader = new OneSpace(shelfApp);
 

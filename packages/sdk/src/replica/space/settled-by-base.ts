@@ -21,7 +21,7 @@ import type { Conflicts } from '../outcomes/conflict.js';
 import type { OwnIds } from '../identity/own-ids.js';
 import type { RecentLog } from '../log/recent-log.js';
 import type { Ledger } from '../log/ledger.js';
-import type { TentativeLog } from '../log/log.js';
+import type { LogEntry, TentativeLog } from '../log/log.js';
 
 export interface BaseFacts {
   /** The new rows. */
@@ -59,9 +59,9 @@ export class SettledByBase {
       const newest = facts.log.get({ replica, seq });
       if (newest?.own !== true || lamport === undefined || madeAt === undefined) continue;
       if (isRival(newest.update, { seq, lamport, madeAt })) continue;
-      // An update from a copy's file keeps its time, so it can look like the copy's own last one.
-      if (newest.update.formerly?.replica === replica) continue;
-      const fork = facts.log.of(replica).findLast(({ update }) => this.isSkipped(update.id));
+      const own = facts.log.of(replica);
+      if (mayHaveTwin(newest.update, own)) continue;
+      const fork = own.findLast(({ update }) => this.isSkipped(update.id));
       this.#knownAfter.set(replica, fork?.update.id.seq ?? 0);
     }
   }
@@ -126,6 +126,14 @@ export class SettledByBase {
     return { after, others };
   }
 }
+
+/**
+ * An imported or retried update keeps its time, so a copy can end with the same one after different
+ * updates. Only those that moved to a new replica id together are the same in all copies.
+ */
+const mayHaveTwin = ({ id, formerly, context }: Update, own: readonly LogEntry[]): boolean =>
+  formerly !== undefined && (formerly.replica === id.replica || context.isUnsure === true
+    || own.some(({ update }) => update.id.seq < id.seq && !update.formerly));
 
 export interface BaseSummary {
   /**
