@@ -259,10 +259,15 @@ function askToken(token: NonNullable<ServerOptions['token']>, done: TokenDone): 
     // The app's function may return anything, such as the HTML of a sign-in page.
     const text: unknown = await source();
     if (text === undefined) return text;
-    if (typeof text !== 'string') throw new TypeError(`it returned a value of type ${text === null ? text : typeof text} instead of a token`);
+    if (typeof text !== 'string') {
+      throw new TypeError(explain(() =>
+        `it returned a value of type ${text === null ? text : typeof text} instead of a token`));
+    }
     if (text.length <= limits.tokenCharsMax) return text;
-    throw new TypeError(`it returned ${text.length} chars, but a token can have at most ${limits.tokenCharsMax}; `
-      + 'name fewer spaces, or several at once, as in cal/*');
+    throw new TypeError(withCure(
+      `it returned ${text.length} chars, but a token can have at most ${limits.tokenCharsMax};`,
+      explain('name fewer spaces, or several at once, as in cal/*'),
+    ));
   })();
   asked.then((text) => done(text), (cause: unknown) => done(undefined, tokenError(cause)));
 }

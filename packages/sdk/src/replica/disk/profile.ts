@@ -49,8 +49,10 @@ export function readProfile(text: string | undefined): Profile | undefined {
   }
   throw new OxbowError(
     'store-damaged',
-    'The replica\'s identity cannot be read, and unsent updates may be lost. Export the store, '
-      + 'then delete it; the rest comes back.',
+    withCure(
+      'The replica\'s identity cannot be read, and unsent updates may be lost.',
+      explain('Export the store, then delete it; the rest comes back.'),
+    ),
   );
 }
 
@@ -77,7 +79,10 @@ export function otherUser(profile: Profile, user: string | null): OxbowError | u
   if (user === null && (profile.user === null || !profile.isVerified)) return undefined;
   return new OxbowError(
     'store-other-user',
-    `The store belongs to '${owner}', not to '${user ?? 'nobody'}'. Sign in as '${owner}', or open another store.`,
+    withCure(
+      `The store belongs to '${owner}', not to '${user ?? 'nobody'}'.`,
+      explain(() => `Sign in as '${owner}', or open another store.`),
+    ),
   );
 }
 
