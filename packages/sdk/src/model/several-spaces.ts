@@ -17,4 +17,5 @@ export {
   ALREADY_RUN, digestOf, ROWS_CHANGED, transactApp, workIdOf,
 } from './run/transact.js';
 export type { NamedRows } from './run/transact.js';
-export { hasRun, remembered, remembering, TRANSACTED_TABLE } from './run/transacted-ids.js';
+export { TRANSACTED_TABLE } from './rows/outcome-row.js';
+export { hasRun, remembered, remembering } from './run/transacted-ids.js';

@@ -14,6 +14,8 @@ import { keyText } from '../values/key.js';
  * no dot.
  */
 export const OUTCOME_TABLE = '.outcome';
+/** The table of run/transacted-ids.ts, whose name a page needs without that code. */
+export const TRANSACTED_TABLE = '.transacted';
 
 export interface SettledOutcome {
   /** The number of the commit that decided the update. */

@@ -41,7 +41,7 @@ import { Transaction } from '../rows/transaction.js';
 import { TxCore, txClass } from '../rows/tx.js';
 import { exactJson } from '../../protocol/data/exact-json.js';
 
-export { TRANSACTED_TABLE } from './transacted-ids.js';
+export { TRANSACTED_TABLE } from '../rows/outcome-row.js';
 
 /**
  * With these codes, the server tells `transact` why it refused. They contain a dot, which no code

@@ -10,10 +10,9 @@
 import type { Effect, KeyText, Row, SpaceId } from '../../protocol/index.js';
 import { lanesOf } from '../rows/chance.js';
 import { keyText, keyValue } from '../values/key.js';
+import { TRANSACTED_TABLE } from '../rows/outcome-row.js';
 import { ALL, PRIMARY, type Reader } from '../rows/reader.js';
 
-/** No app can have this table, because names of tables contain no dot. */
-export const TRANSACTED_TABLE = '.transacted';
 const DAY_MS = 24 * 60 * 60 * 1000;
 /**
  * An id is remembered at least until the end of the seventh day after its own. Once it is deleted,

@@ -67,7 +67,10 @@ describe.each([['waits', false], ['is committed', true]])('the inverse of an upd
   });
 });
 
-it('an inverse finds the rows of the first commit if the update is committed again under a new id', () => {
+it.each([
+  ['no effects', []],
+  ['a note of the server', [{ table: '.transacted', key: '020454/.used.behind.new', row: {} }]],
+])('an inverse finds the rows of the first commit if the update is committed again under a new id, with %s', (_, ofRepeat) => {
   const one = board(({ before }) => ids(before.card.index('byRank').all()));
   const put = (csn: number, row: Card) =>
     committed(csn, foreign(['bob', csn, csn], ['put', row]), { effects: [{ table: 'card', key: row.id, row }] });
@@ -79,6 +82,6 @@ it('an inverse finds the rows of the first commit if the update is committed aga
   const [again] = one.space.tentative;
   if (first === undefined || again === undefined) throw new Error('the update waits');
   const later = [5, 7].map((rank, i) => ({ ...put(3 + i, { id: 'a', rank }), csn: 4 + i }));
-  one.commit(committed(3, first, { effects }), ...later, committed(6, again));
+  one.commit(committed(3, first, { effects }), ...later, committed(6, again, { effects: ofRepeat }));
   expect(one.space.undo(receipt.id, 0).args).toEqual(['ab']);
 });

@@ -4,7 +4,8 @@
  * the commit, the update keeps the inverse that it had while it was pending.
  */
 import type { AppDefinition, Inverse } from '../../model/index.js';
-import { OxbowError, type ReceivedBase, type UpdateId } from '../../protocol/index.js';
+import { TRANSACTED_TABLE } from '../../model/rows/outcome-row.js';
+import { OxbowError, type Effect, type ReceivedBase, type UpdateId } from '../../protocol/index.js';
 import { Ledger } from '../log/ledger.js';
 import type { LogEntry } from '../log/log.js';
 import { rowsAt } from '../log/overlay.js';
@@ -14,6 +15,9 @@ import type { SpaceState } from './state.js';
 import { isInvertible, pendingInverse } from './taking-back.js';
 
 export type FoundInverse = UndoRecord | NoInverse;
+
+/** Even a repeat, which runs no mutation, may note what its author had seen. */
+export const isNote = ({ table }: Effect): boolean => table === TRANSACTED_TABLE;
 
 /** Returns undefined if nothing is known about how to undo the update. */
 export function committedInverse<A extends AppDefinition>(
@@ -28,7 +32,7 @@ export function committedInverse<A extends AppDefinition>(
   if (heldAs.replica !== id.replica && state.undoOf(heldAs) !== undefined) return undefined;
   // After a second restore, even a repeat writes rows of the server.
   const isEmpty = settled.entry.parts === undefined
-    && settled.entry.effects.every(({ table }) => was && isUnsure && table[0] === '.');
+    && settled.entry.effects.every(was && isUnsure ? ({ table }) => table[0] === '.' : isNote);
   // An undo has no effects if another undo of the same update came first.
   if (isEmpty && needs?.undoes && !formerly) return { id, csn, error: undefined };
   // The server may have committed the update earlier, under its first id. Then this commit has no
