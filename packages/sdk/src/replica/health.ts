@@ -139,7 +139,9 @@ export function stallOf(facts: StallFacts): Stall | undefined {
 
 const CLONED: Stall = {
   code: 'replica-cloned',
-  message: 'A copy of this store is in use elsewhere. Pending updates are sent under a new id.',
+  message: withCure(
+    'A copy of this store is in use elsewhere.', explain('Pending updates are sent under a new id.'),
+  ),
 };
 
 const LOSSES: Readonly<Record<IdentityLoss, Stall>> = {
@@ -147,11 +149,13 @@ const LOSSES: Readonly<Record<IdentityLoss, Stall>> = {
   'history-changed': CLONED,
   'damaged': {
     code: 'store-damaged',
-    message: 'Records of own updates are damaged. The others are sent under a new id.',
+    message: withCure(
+      'Records of own updates are damaged.', explain('The others are sent under a new id.'),
+    ),
   },
   'base-lost': {
     code: 'store-damaged',
-    message: 'Committed data is damaged here. It is fetched again.',
+    message: withCure('Committed data is damaged here.', explain('It is fetched again.')),
   },
 };
 

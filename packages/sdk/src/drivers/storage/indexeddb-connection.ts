@@ -7,6 +7,8 @@
  */
 import type { IDBPDatabase } from 'idb';
 import { OxbowError } from '../../protocol/index.js';
+import { withCure } from '../../protocol/data/with-cure.js';
+import { explain } from '../../protocol/data/explain.js';
 import { moveLocks } from '../page/moved-locks.js';
 import { errorName, openDatabase } from './open-database.js';
 import { COLLECTIONS } from './storage.js';
@@ -234,8 +236,10 @@ function openError(name: string, cause: unknown): OxbowError {
   }
   return new OxbowError(
     'store-unavailable',
-    `Cannot open IndexedDB '${name}' (${errorText(cause)}). ` +
-      'Allow storage for this site, free disk space, or use memory(). Keep the page open until it has synced.',
+    withCure(
+      `Cannot open IndexedDB '${name}' (${errorText(cause)}). Keep the page open until it has synced.`,
+      explain('Allow storage for this site, free disk space, or use memory().'),
+    ),
     { cause },
   );
 }
@@ -243,8 +247,10 @@ function openError(name: string, cause: unknown): OxbowError {
 const lostError = (name: string): OxbowError =>
   new OxbowError(
     'store-lost',
-    `IndexedDB '${name}' was deleted while it was open. ` +
-      'The data in memory is written again.',
+    withCure(
+      `IndexedDB '${name}' was deleted while it was open.`,
+      explain('The data in memory is written again.'),
+    ),
   );
 
 const errorText = (cause: unknown): string =>

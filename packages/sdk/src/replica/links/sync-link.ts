@@ -5,6 +5,8 @@
  * Other spaces go on.
  */
 import { isForeign } from '../../protocol/data/ids.js';
+import { withCure } from '../../protocol/data/with-cure.js';
+import { explain } from '../../protocol/data/explain.js';
 import {
   OxbowError, type Ack, type Holder, type LinkExchangesConfig, type Message, type Open,
   type Opened, type ReplicaId, type SpaceFail, type SpaceId, type SpaceMessage, type Summary,
@@ -598,7 +600,7 @@ export class SyncLink {
 
   #onLeft(space: SpaceId): void {
     const talk = this.#talks.get(space);
-    const message = 'The other side closed the space. It is asked again.';
+    const message = withCure('The other side closed the space.', explain('It is asked again.'));
     if (talk !== undefined) this.#stop(talk, { code: 'space-left', message }, limits.reconnectMsMax);
   }
 

@@ -6,6 +6,8 @@
 import type { AppDefinition } from '../../model/index.js';
 import type { KnownInverse } from '../../model/run/inverse.js';
 import { OxbowError } from '../../protocol/index.js';
+import { withCure } from '../../protocol/data/with-cure.js';
+import { explain } from '../../protocol/data/explain.js';
 import type { UpdateId, Value } from '../../protocol/index.js';
 import type { Undone } from './built-on.js';
 import type { LogEntry } from '../log/log.js';
@@ -95,6 +97,9 @@ function impossible<A extends AppDefinition>(
   }
   return new OxbowError(
     'undo-unknown',
-    'Cannot undo this update: it has no inverse, needs rows that this device lacks, is too old, or was undone.',
+    withCure(
+      'Cannot undo this update.',
+      explain('It has no inverse, needs rows that this device lacks, is too old, or was undone.'),
+    ),
   );
 }
