@@ -4,7 +4,7 @@
  * must show the same rows.
  */
 import { execute, keyText, refusalByNeeds, Tables, type ReadTx, type Standing } from '@oxbow/sdk/model';
-import { updateKey, type Effect, type Outcome, type UpdateId } from '@oxbow/sdk/protocol';
+import { updateKey, type Effect, type Needs, type Outcome, type UpdateId } from '@oxbow/sdk/protocol';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
 import { OVER_SPACES, type app } from '../clients/app.js';
 import type { StockTables } from '../constraints/app.js';
@@ -60,7 +60,7 @@ export function checkViews(
     tables.apply(rows.map(([key, row]) => ({ table, key, row: row as Record<string, unknown> })));
   }
   const updates = new Map(space.tentative.map((update) => [updateKey(update.id), update]));
-  const refused = new Set<string>();
+  const replayedOutcomes = new Map<string, Outcome>();
   const pending = new Map(space.pending().map((each) => [updateKey(each.id), each]));
   for (const entry of space.insides.state.layers.log.all) {
     const { update } = entry;
@@ -81,13 +81,16 @@ export function checkViews(
       // A client that got all rows at once knows nothing of replicas that the server has retired.
       const isSettled = settled !== undefined && settled.csn <= space.head.csn
         && (space.wasOurs(of.replica) || space.settledSeq(of.replica) > 0);
-      if (isSettled ? settled.outcome.kind === 'rejected' : refused.has(key)) return 'refused';
-      return 'stands';
+      const found = isSettled ? settled.outcome : replayedOutcomes.get(key);
+      if (found?.kind === 'rejected') return 'refused';
+      // If the replica has forgotten the outcome, its undo stays as it was until the server decides.
+      const isKnown = !isSettled || space.insides.state.refusals.standingOf(of) !== 'unknown';
+      return isKnown && isOutdatedBy(update.needs, of, found) ? 'changed' : 'stands';
     };
     // The replica may have forgotten the outcome of the other update, since it does not remember
     // every outcome for ever.
     const isForgotten = outcome.kind === 'rejected' && outcome.code === 'dependency-unknown';
-    const refusal = isForgotten || isRefusedAnew(outcome, truth) || update.order?.isOvertaken === true
+    const refusal = isForgotten || isRefusedAnew(outcome, update.needs, truth) || update.order?.isOvertaken === true
       ? outcome : refusalByNeeds(update.needs, standingOf);
     const execution = execute(ofClient, tables, {
       update, user: own ? client.user : entry.user, side: 'client', dev: false, refusal,
@@ -97,7 +100,7 @@ export function checkViews(
       ...(entry.parsed?.kind === 'unknown' && { parsed: entry.parsed }),
     });
     tables.apply(execution.effects);
-    if (execution.outcome.kind === 'rejected') refused.add(updateKey(id));
+    replayedOutcomes.set(updateKey(id), execution.outcome);
     mustAgree(`${client.name} ${updateKey(id)}`, outcome, execution.outcome);
   }
   const rows = tentativeRows(space);
@@ -116,15 +119,26 @@ function checkLookups(space: SpaceReplica<typeof app>, name: string): void {
   }
 }
 
+/** True if these are the needs of an undo of `id`, which was made for another outcome. */
+function isOutdatedBy(needs: Needs | undefined, id: UpdateId, outcome: Outcome | undefined): boolean {
+  if (needs?.undoes === undefined || outcome === undefined) return false;
+  return updateKey(needs.undoes) === updateKey(id)
+    && canonical(outcome) !== canonical(needs.undoneAs ?? { kind: 'applied' });
+}
+
 /**
- * True if the update on which this one depends got a new id and was rejected under it. A replica
- * learns this from the single commits, but not if it has received all rows instead.
+ * True if the update on which this one depends got a new id, and its outcome under that id is the
+ * reason for this rejection. A replica learns this from the single commits, but not if it has
+ * received all rows instead.
  */
-function isRefusedAnew(outcome: Outcome, truth: Truth): boolean {
-  if (outcome.kind !== 'rejected' || !outcome.code.startsWith('dependency-')) return false;
-  // reason: a rejection with such a code names the update that was rejected first.
-  const needed = updateKey(outcome.detail as unknown as UpdateId);
-  return truth.issuedAnew(needed)?.outcome.kind === 'rejected';
+function isRefusedAnew(outcome: Outcome, needs: Needs | undefined, truth: Truth): boolean {
+  if (outcome.kind !== 'rejected') return false;
+  const isOutdated = outcome.code === 'undo-outdated';
+  if (!isOutdated && !outcome.code.startsWith('dependency-')) return false;
+  // reason: a rejection with such a code names the update that it depends on.
+  const needed = outcome.detail as unknown as UpdateId;
+  const anew = truth.issuedAnew(updateKey(needed))?.outcome;
+  return isOutdated ? isOutdatedBy(needs, needed, anew) : anew?.kind === 'rejected';
 }
 
 function mustAgree(where: string, shown: Outcome, replayed: Outcome): void {
