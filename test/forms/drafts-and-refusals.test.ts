@@ -134,6 +134,50 @@ describe('a draft', () => {
     for (const tab of tabs) await tab.mustList();
   });
 
+  test('keeps the refused typing that it has shown when another tab discards the notice', async () => {
+    const { ben, newTab, mustHave, refuse } = await start();
+    await refuse([{ name: 'Drill', count: 1 }, { name: 'Long text', count: 2 }]);
+    const second = await newTab();
+    await second.mustList('rejected locked');
+    const draft = openDraft(second.desk, toolForm, 'drill');
+    expect(draft.get().unsaved).toBeUndefined();
+    ben.refusals.get().dismiss(ben.refusals.get().list);
+    await second.mustList();
+    expect(draft.get().unsaved).toEqual({ name: 'Long text', count: 2 });
+    draft.get().save();
+    await mustHave({ name: 'Long text', count: 2 });
+    edit(second.desk, { count: 2 }, { count: 3 });
+    expect(draft.get()).toMatchObject({ values: { count: 3 }, unsaved: undefined });
+  });
+
+  test('keeps a refused new row that another form saves, and asks where the two differ', async () => {
+    const { ann, ben } = await start();
+    ben.replica.goOffline();
+    ben.desk.mutate.add({ id: 'saw', name: 'Saw', count: 7 });
+    await ann.mutate.add({ id: 'other', name: 'Saw', count: 1 }).until('committed');
+    ben.replica.goOnline();
+    await ben.mustList('rejected not-unique');
+    const draft = openDraft(ben.desk, toolForm, 'saw');
+    expect(draft.get().refused).toEqual([]);
+    const other = openDraft(ben.desk, toolForm, 'saw').get();
+    other.set('name', 'Small saw');
+    other.save();
+    draft.get().set('count', 8);
+    expect(draft.get()).toMatchObject({ values: { name: 'Saw', count: 8 }, clashes: ['name'] });
+  });
+
+  test('names the fields that hold refused typing, which the user can drop', async () => {
+    const { ben, mustHave, refuse } = await start();
+    await refuse([{ count: 1 }, { count: 9 }]);
+    const draft = openDraft(ben.desk, toolForm, 'drill');
+    draft.get().set('name', 'Mine');
+    expect(draft.get()).toMatchObject({ values: { count: 9 }, refused: ['count'] });
+    draft.get().takeCurrent('count');
+    expect(draft.get().refused).toEqual([]);
+    draft.get().save();
+    await mustHave({ name: 'Mine', count: 1 });
+  });
+
   test('still has its typing when the replica is closed', async () => {
     const { ben } = await start();
     const draft = openDraft(ben.desk, toolForm, 'drill');
@@ -159,11 +203,29 @@ describe('a refusal', () => {
     await refuse([{ name: 'Drill' }, { name: 'A' }], [{ count: 1 }, { count: 2 }], [{ name: 'A' }, { name: 'B' }]);
     const { list, retry, dismiss } = ben.refusals.get();
     expect(list.map(({ entered }) => entered)).toEqual([{ name: 'A' }, { count: 2 }, { name: 'B' }]);
+    expect(list.map(({ isSuperseded }) => isSuperseded)).toEqual([true, false, false]);
     retry(list.slice(2));
     await mustHave({ name: 'B', count: 1 });
     await ben.mustList('rejected locked');
     dismiss(list.slice(1, 2));
     await ben.mustList();
+  });
+
+  test('is only redundant if two tabs have retried it at once', async () => {
+    const { ben, newTab, mustHave, refuse } = await start();
+    await refuse([{ count: 1 }, { count: 2 }]);
+    const second = await newTab();
+    await second.mustList('rejected locked');
+    for (const { refusals } of [ben, second]) refusals.get().retry(refusals.get().list);
+    await mustHave({ count: 2 });
+    for (const tab of [ben, second]) await tab.mustList('redundant changed');
+    expect(ben.refusals.get().list).toMatchObject([{ canRetry: false, editable: undefined, canDismiss: true }]);
+  });
+
+  test('is not redundant if it only takes back another refused edit', async () => {
+    const { ben, refuse } = await start();
+    await refuse([{ count: 1 }, { count: 2 }], [{ count: 2 }, { count: 1 }]);
+    expect(ben.refusals.get().list).toMatchObject([{ kind: 'rejected' }, { kind: 'rejected' }]);
   });
 
   test('with a final code can be neither retried nor edited', async () => {

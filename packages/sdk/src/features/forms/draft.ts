@@ -5,7 +5,7 @@
 import type { Conflict } from '../../api/conflict.js';
 import type { Space } from '../../api/space.js';
 import { sameResult, type AppDefinition } from '../../model/index.js';
-import { invariant } from '../../protocol/index.js';
+import { invariant, updateKey } from '../../protocol/index.js';
 import type { Form } from './define-form.js';
 import { isRepeatable } from './machine/refusal-kinds.js';
 import {
@@ -42,6 +42,11 @@ export interface Draft<Row, Values> {
   readonly values: DraftValues<Values>;
   /** The touched fields that have changed in the row too. The user must choose in each. */
   readonly clashes: readonly (keyof Values & string)[];
+  /**
+   * The other fields that differ from the row although the user hasn't touched them, because they
+   * hold the typing of a rejected change. Saving sends them too, so mark them.
+   */
+  readonly refused: readonly (keyof Values & string)[];
   /** What the mutation's schema says against the values. */
   readonly problems: readonly FieldProblem[];
   /** The typing that would be lost if the form closed now, or undefined if there is none. */
@@ -52,7 +57,7 @@ export interface Draft<Row, Values> {
   ) => void;
   /** Settles a clash in favour of what the user has typed. */
   readonly keepTyped: (field: keyof Values & string) => void;
-  /** Settles a clash in favour of the row. */
+  /** Settles a clash in favour of the row, or drops a field's `refused` typing. */
   readonly takeCurrent: (field: keyof Values & string) => void;
   /**
    * Calls the form's `edit` with the changed fields, or its `create` if there is no row. It works
@@ -66,8 +71,9 @@ type AnyForm = Form<AppDefinition, object, Fields>;
 
 /**
  * Opens a form for the row with this ID, without a framework. If the server has rejected changes to
- * that row which were made with this form, the draft starts with their typing. `initial` has the
- * values to show while there is no row. A draft needs no closing.
+ * that row which fit this form, the draft starts with their typing, and keeps it even if their
+ * conflicts are dismissed. `initial` has the values to show while there is no row. A draft needs no
+ * closing.
  *
  * @example
  * ```ts
@@ -84,6 +90,8 @@ export function openDraft(
 ): Watchable<Draft<object, Fields>> {
   const listeners = new Set<() => void>();
   let own = UNTOUCHED;
+  /** The refused typing that the draft has shown, oldest first and by the key of its conflict. */
+  const adopted = new Map<string, Typing>();
   let last: { from: readonly unknown[]; draft: Draft<object, Fields> } | undefined;
 
   const readRow = () => whileOpen(space, () => space.query((tx) => form.row(tx, id)), undefined);
@@ -91,7 +99,9 @@ export function openDraft(
     space, () => space.conflicts, NONE);
 
   function look(row = readRow()) {
-    const { taken, refused } = refusedTyping(form, id, readConflicts());
+    const taken = refusedTyping(form, id, readConflicts());
+    for (const { conflict, typing } of taken) adopted.set(updateKey(conflict.id), typing);
+    const refused = [...adopted.values()].reduce(followedBy, UNTOUCHED);
     const layers: Layers = { row, initial, refused, own };
     const shown = shownBy(form, layers);
     return { ...shown, taken, call: callFor(form, id, row, shown) };
@@ -115,14 +125,19 @@ export function openDraft(
     const send = tryMutate as (of: typeof space, name: string, args: Fields) => TryResult;
     const result: SaveResult = call ? send(space, call.name, call.args) : { kind: 'unchanged' };
     if (result.kind === 'rejected') return result;
-    for (const conflict of taken) conflict.dismiss();
+    for (const { conflict } of taken) conflict.dismiss();
+    adopted.clear();
     setOwn(UNTOUCHED);
     return result;
   }
 
   const actions = {
     save,
-    set: (field: string, value: unknown) => change(field, look().seen[field], value),
+    set(field: string, value: unknown) {
+      const { current, seen, changed } = look();
+      // Once the row has caught up with the typing, the user starts from the row again.
+      change(field, (changed.includes(field) ? seen : current)[field], value);
+    },
     keepTyped(field: string) {
       const { current, values } = look();
       change(field, current[field], values[field]);
@@ -138,10 +153,12 @@ export function openDraft(
     const from = [own, readConflicts()];
     const isSame = last?.from.every((part, at) => part === from[at]);
     if (last && isSame && sameResult(last.draft.row, row)) return last.draft;
-    const { values, clashes, changed, call } = look(row);
-    const hasTyping = changed.some((field) => Object.hasOwn(own.to, field));
+    const { values, clashes, refused, changed, taken, call } = look(row);
+    const hasOnlyCopy = adopted.size > taken.length;
+    const hasTyping = changed.some((field) => hasOnlyCopy || Object.hasOwn(own.to, field));
     const unsaved = hasTyping ? pick(values, changed) : undefined;
-    const draft = { row, values, clashes, unsaved, problems: problemsOf(form, call), ...actions };
+    const problems = problemsOf(form, call);
+    const draft = { row, values, clashes, refused, unsaved, problems, ...actions };
     last = { from, draft };
     return draft;
   }
@@ -157,16 +174,11 @@ export function openDraft(
 }
 
 function refusedTyping(form: AnyForm, id: string, conflicts: readonly Conflict[]) {
-  const taken: Conflict[] = [];
-  let refused = UNTOUCHED;
-  for (const conflict of conflicts) {
-    if (conflict.outcome.kind !== 'rejected' || !isRepeatable(conflict)) continue;
+  return conflicts.flatMap((conflict) => {
+    if (conflict.outcome.kind !== 'rejected' || !isRepeatable(conflict)) return [];
     const typing = typingIn(form, conflict);
-    if (typing?.id !== id) continue;
-    taken.push(conflict);
-    refused = followedBy(refused, typing);
-  }
-  return { taken, refused };
+    return typing?.id === id ? [{ conflict, typing }] : [];
+  });
 }
 
 interface Call {

@@ -13,7 +13,7 @@ import { isEditOfRow } from './machine/edits.js';
 import {
   isRepeatable, kindOfConflict, kindOfPending, type RefusalKind, type SpaceStanding,
 } from './machine/refusal-kinds.js';
-import { typingIn, type FormShape } from './machine/typing.js';
+import { isInRow, typingIn, type FormShape, type Typing } from './machine/typing.js';
 import { NONE, onChangeOf, whileOpen, type Watchable } from './while-open.js';
 
 /** One change that did not turn out as the user asked, or can't be saved as things stand. */
@@ -30,6 +30,8 @@ export interface Refusal {
   readonly rejection: { readonly code: string; readonly detail?: unknown } | undefined;
   /** The form that would show this change's typing again, and the ID to open it with. */
   readonly editable: { readonly form: FormShape; readonly id: string } | undefined;
+  /** True if that form would show the typing of a later refused change in one of its fields. */
+  readonly isSuperseded: boolean;
   /** True if `retry` takes it. */
   readonly canRetry: boolean;
   /** True for a conflict, which `dismiss` takes. A pending update can only be hidden. */
@@ -81,6 +83,7 @@ export function watchRefusals(
   replica: Replica<AppDefinition>, space: Space<AppDefinition>, options: RefusalOptions = {},
 ): Watchable<Refusals> {
   let last: { from: readonly unknown[]; refusals: Refusals } | undefined;
+  let typed: { of: readonly Conflict[]; list: readonly RefusedTyping[] } | undefined;
 
   const readConflicts = () => whileOpen<AppDefinition, readonly Conflict[]>(
     space, () => space.conflicts, NONE);
@@ -115,12 +118,23 @@ export function watchRefusals(
     const pending = readPending();
     const standing = whileOpen(space, () => standingOf(replica, space), undefined);
     const hidden = hiddenIn(space.id);
-    const from = [conflicts, pending, standing?.isLost, standing?.isRecovering, hidden];
+    if (typed?.of !== conflicts) typed = { of: conflicts, list: typingOf(conflicts, options) };
+    const { list: typings } = typed;
+    const redundant = whileOpen(space, () => redundantIn(space, typings), []);
+    const from = [
+      conflicts, pending, standing?.isLost, standing?.isRecovering, hidden, redundant.join('\n'),
+    ];
     if (last?.from.every((part, at) => part === from[at])) return last.refusals;
 
     const hiddenKeys = new Set(hidden.split('\n'));
+    const redundantKeys = new Set(redundant);
+    const supersededKeys = supersededIn(typings);
     const list = [
-      ...conflicts.map((conflict) => ofConflict(conflict, options)),
+      ...conflicts.map((conflict): Refusal => {
+        const one = ofConflict(conflict, options);
+        if (!redundantKeys.has(one.key)) return { ...one, isSuperseded: supersededKeys.has(one.key) };
+        return { ...one, kind: 'redundant', editable: undefined, canRetry: false };
+      }),
       ...pending.flatMap((update) => (standing && ofPending(update, standing)) ?? [])
         .filter(({ kind, key }) => kind !== 'pending' || !hiddenKeys.has(key)),
     ];
@@ -150,7 +164,8 @@ function standingOf(replica: Replica<AppDefinition>, space: Space<AppDefinition>
 
 function described({ id, name, args, outcome }: Conflict | PendingUpdate) {
   const rejection = outcome.kind === 'rejected' ? outcome : undefined;
-  return { key: updateKey(id), name, entered: isEditOfRow(args) ? args.to : args, rejection };
+  const entered = isEditOfRow(args) ? args.to : args;
+  return { key: updateKey(id), name, entered, rejection, isSuperseded: false };
 }
 
 function ofConflict(conflict: Conflict, { forms = [], finalCodes }: RefusalOptions): Refusal {
@@ -161,6 +176,49 @@ function ofConflict(conflict: Conflict, { forms = [], finalCodes }: RefusalOptio
     return typing ? [{ form, id: typing.id }] : [];
   });
   return { ...described(conflict), kind, editable, canRetry, canDismiss: true };
+}
+
+/** The typing of an editable conflict. `forms` would all show it, and `form` is the first. */
+interface RefusedTyping extends Typing {
+  readonly key: string;
+  readonly id: string;
+  readonly form: FormShape;
+  readonly forms: readonly FormShape[];
+}
+
+function typingOf(conflicts: readonly Conflict[], options: RefusalOptions): RefusedTyping[] {
+  return conflicts.flatMap((conflict) => {
+    const { key, editable } = ofConflict(conflict, options);
+    const typing = editable && typingIn(editable.form, conflict);
+    if (editable === undefined || typing === undefined) return [];
+    const forms = options.forms?.filter((form) => typingIn(form, conflict)) ?? [];
+    return [{ ...typing, key, form: editable.form, forms }];
+  });
+}
+
+/**
+ * Returns the keys of the changes whose typing is in their row. A row's changes count only all
+ * together, because one that takes back an earlier one must stay with it.
+ */
+function redundantIn(space: Space<AppDefinition>, typings: readonly RefusedTyping[]): string[] {
+  if (typings.length === 0) return [];
+  const unsavedRows = new Set(space.query((tx) => typings
+    // reason: the forms are those of this space's app.
+    .filter((typing) => !isInRow(typing, typing.form.row(tx as never, typing.id)))
+    .map(({ id }) => id)));
+  return typings.filter(({ id }) => !unsavedRows.has(id)).map(({ key }) => key);
+}
+
+function supersededIn(typings: readonly RefusedTyping[]): Set<string> {
+  const superseded = new Set<string>();
+  const typedLater = new Set<string>();
+  for (const { key, id, to, form, forms } of typings.toReversed()) {
+    const inputsIn = ({ name }: FormShape) =>
+      Object.keys(to).map((field) => JSON.stringify([name, id, field]));
+    if (inputsIn(form).some((input) => typedLater.has(input))) superseded.add(key);
+    for (const input of forms.flatMap(inputsIn)) typedLater.add(input);
+  }
+  return superseded;
 }
 
 function ofPending(update: PendingUpdate, standing: SpaceStanding): Refusal | undefined {

@@ -2,9 +2,10 @@
 import type { FinalOutcome } from '../../../replica/outcomes/conflict.js';
 
 /**
- * What has become of a change. The first six kinds are conflicts, which the server has decided:
+ * What has become of a change. The first seven kinds are conflicts, which the server has decided:
  *
  * - `rejected`: it was not saved.
+ * - `redundant`: it was rejected, but the row has all its typing, as after a retry in two tabs.
  * - `merged`: the mutation's `merge` ran instead, so a part of it may be missing.
  * - `alternative`: it was saved with one of its alternatives.
  * - `rolled-back`: it was saved, but a restore has lost it.
@@ -18,7 +19,7 @@ import type { FinalOutcome } from '../../../replica/outcomes/conflict.js';
  * - `unsendable`: the user has no right to the space any more. See `Replica.discard`.
  */
 export type RefusalKind =
-  | 'rejected' | 'merged' | 'alternative' | 'rolled-back' | 'changed' | 'uncertain'
+  | 'rejected' | 'redundant' | 'merged' | 'alternative' | 'rolled-back' | 'changed' | 'uncertain'
   | 'pending' | 'waiting' | 'unsendable';
 
 /** After these, sending the change again would be pointless or would overwrite good data. */

@@ -15,6 +15,8 @@ export interface FormShape {
   readonly create: string | undefined;
   /** The fields that the user can change in this form. */
   readonly fields: readonly string[];
+  /** Reads the row with this ID. */
+  readonly row: (tx: never, id: string) => unknown;
 }
 
 export type Fields = Readonly<Record<string, unknown>>;
@@ -47,6 +49,10 @@ export function typingIn(
   return { id, from: pick(typing.from, touched), to: typing.to };
 }
 
+/** True if the row has every value that was typed. */
+export const isInRow = ({ to }: Typing, row: unknown): boolean =>
+  isObject(row) && Object.keys(editOf(row, to).to).length === 0;
+
 const withoutId = (args: object): Fields =>
   Object.fromEntries(Object.entries(args).filter(([field]) => field !== 'id'));
 
@@ -75,6 +81,8 @@ export interface Shown {
   /** The fields whose values differ from the row's. */
   readonly changed: readonly string[];
   readonly clashes: readonly string[];
+  /** The changed fields whose values come from the refused layer, and don't clash. */
+  readonly refused: readonly string[];
 }
 
 export function shownBy({ fields }: FormShape, { row, initial, refused, own }: Layers): Shown {
@@ -84,5 +92,7 @@ export function shownBy({ fields }: FormShape, { row, initial, refused, own }: L
   const changed = Object.keys(editOf(current, values).to);
   const overtaken = Object.keys(editOf(current, seen).to);
   const clashes = row === undefined ? [] : changed.filter((field) => overtaken.includes(field));
-  return { current, seen, values, changed, clashes };
+  const untouched = changed.filter((field) => !Object.hasOwn(own.to, field));
+  const marked = row === undefined ? [] : untouched.filter((field) => !clashes.includes(field));
+  return { current, seen, values, changed, clashes, refused: marked };
 }
