@@ -178,6 +178,53 @@ describe.runIf(chromium !== undefined)('the starter', () => {
     page.on('dialog', (dialog) => void dialog.dismiss());
     await Promise.all([page.waitForEvent('dialog'), press(second, 'Sign out')]);
     await page.getByRole('alert').getByText('title: Typed').waitFor();
+    await page.getByRole('heading', { name: 'You are signed out' }).waitFor();
+  });
+
+  test('marks refused typing in a form, keeps it without its notice, and names the rows in a notice', async () => {
+    const { page, other, mustEndWith } = await start();
+    await setOffline(page, true);
+    await page.evaluate(`
+      team.mutate.edit({ id: 'hall', from: { title: 'Hall' }, to: { title: 'First' } });
+      team.mutate.edit({ id: 'hall', from: { title: 'First' }, to: { title: 'Second' } });
+      void team.mutate.addShift({ id: 'early', job: 'hall', hours: 2, days: ['Sat'] });`);
+    await other.mutate.setDone({ id: 'hall', isDone: true }).until('committed');
+    await setOffline(page, false);
+    await notices(page).getByText('3 changes were not saved.').waitFor();
+    const changes = await eachChange(page);
+    await changes.getByText('job: Hall, hours: 2').waitFor();
+    expect(await changes.filter({ hasText: 'the form has your later typing' }).innerText()).toContain('title: First');
+
+    other.mutate.setDone({ id: 'hall', isDone: false });
+    await click(page, 'Hall', 'Edit');
+    await page.getByText('You entered this in a change that was refused. Right now, it is Hall').waitFor();
+    await pressAndAnswer(page, 'Discard 3 changes', 'accept');
+    await notices(page).waitFor({ state: 'detached' });
+    expect(await title(page).inputValue()).toBe('Second');
+    await press(page, 'Drop my earlier typing');
+    await page.getByLabel('Helper').selectOption('ann');
+    await press(page, 'Save');
+    await mustEndWith({ title: 'Hall', helper: 'ann' });
+  });
+
+  test.each(['a form', 'the settings'])('shows the one-line text of a member who is removed in %s, and offers no form', async (screen) => {
+    const { stage, replica, page, id } = await start();
+    const { code, receipt } = createInvitation(await replica.open(workspaceSpace(id)), 'admin');
+    await receipt.until('committed');
+    const bob = await stage.device('bob');
+    await acceptInvitation(await bob.open(homeSpace('bob')), { code, memberName: 'Bob' }).receipt.until('committed');
+    const people = await bob.open(workspaceSpace(id));
+    await people.read(() => undefined);
+    await page.evaluate("void team.mutate.edit({ id: 'hall', from: { title: 'Old' }, to: { title: 'Refused' } })");
+    await notices(page).getByRole('button', { name: 'Edit again' }).waitFor();
+
+    await page.getByLabel('New job').fill('Half a th');
+    if (screen === 'a form') await click(page, 'Hall', 'Edit');
+    else await page.getByRole('link', { name: 'Settings' }).click();
+    people.mutate.removeMember({ user: 'ann' });
+    await page.getByText('You were removed').waitFor();
+    await notices(page).getByText('New job: Half a th').waitFor();
+    expect(await notices(page).filter({ hasText: 'was not saved' }).getByRole('button').allTextContents()).toEqual(['Discard the change']);
   });
 
   test('shows the typing of a form when the server has lost the account', async () => {
@@ -269,6 +316,11 @@ describe.runIf(chromium !== undefined)('the starter', () => {
     await job(page, 'Hall').getByRole('button', { name: 'Take' }).dblclick();
     await mustEndWith({ owner: 'ann' });
     await job(page, 'Hall').getByRole('button', { name: 'Done' }).waitFor();
+
+    await click(page, 'Hall', 'Edit');
+    await page.getByRole('link', { name: 'Cancel' }).dispatchEvent('click', { detail: 2 });
+    expect(page.url()).toContain('form=job');
+    await page.getByRole('link', { name: 'Cancel' }).click();
 
     await page.getByLabel('New job').fill('Half a th');
     await inSettings(page, () => page.getByRole('heading', { name: 'Members' }).waitFor());

@@ -63,7 +63,7 @@ export async function workTogether(app: MadeApp): Promise<void> {
   await notices(ben).getByText('2 changes were not saved.').waitFor();
   const changes = await eachChange(ben);
   await expect.poll(() => changes.locator('b').allTextContents()).toEqual([
-    '“Town hall” has changed in the meantime.',
+    '“Town hall” differs from the version you edited.',
     '“Cake” is done, so reopen it first.',
   ]);
   await shoot(ben, 'refused');

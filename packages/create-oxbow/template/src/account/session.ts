@@ -4,6 +4,7 @@
  */
 import { defineClient, warnBeforeUnload } from '@oxbow/sdk';
 import { homeSpace } from '@oxbow/sdk/workspaces';
+import { useSyncExternalStore } from 'react';
 import app from '../app/app.ts';
 import { navigate, restart } from '../kit/hash.ts';
 import type { User } from '../kit/user.ts';
@@ -51,9 +52,20 @@ addEventListener('storage', ({ key }) => {
   if (key === USER_KEY) restartAsUser();
 });
 
+function onUserChange(listener: () => void) {
+  addEventListener('userchange', listener);
+  return () => removeEventListener('userchange', listener);
+}
+
+export function useIsSignedOut(): boolean {
+  return useSyncExternalStore(onUserChange, () => rememberedUser() === null);
+}
+
 function restartAsUser(): void {
   // QuickAdd.tsx keeps its text there, which the next user must not find.
   if (rememberedUser() === null) sessionStorage.clear();
+  // A user with typing can refuse the reload, so tell the page that stays.
+  dispatchEvent(new Event('userchange'));
   restart();
 }
 

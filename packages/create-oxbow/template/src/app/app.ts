@@ -108,7 +108,7 @@ export default defineApp({
       check: (tx, edit) => {
         const job = listedJob(tx, edit.id);
         if (clashingFields(job, edit).length === 0) return true;
-        return reject('changed', `“${job.title}” has changed in the meantime.`);
+        return reject('changed', `“${job.title}” differs from the version you edited.`);
       },
       apply: (tx, { id, to }) => tx.job.update(id, to),
       inverse: ({ id, from, to }) => ({

@@ -3,12 +3,12 @@ import { useHealth, useReplica } from '@oxbow/sdk/react';
 import type { ReactNode } from 'react';
 import { useAccountMissing } from '../account/missing.ts';
 import { MissingAccount } from '../account/MissingAccount.tsx';
-import { client, signOut, type Session } from '../account/session.ts';
+import { client, signOut, useIsSignedOut, type Session } from '../account/session.ts';
 import { isSignInScreen } from '../account/SignIn.tsx';
 import { unsentOf } from '../account/unsent.ts';
 import { ClosedForms } from '../kit/ClosedForms.tsx';
-import { Card } from '../kit/Form.tsx';
-import { mayLeave, navigate, useHash } from '../kit/hash.ts';
+import { Card, Form } from '../kit/Form.tsx';
+import { mayLeave, navigate, restart, useHash } from '../kit/hash.ts';
 import { countOf, Notice } from '../kit/Notice.tsx';
 import { Outdated } from './NewVersion.tsx';
 import { StuckWork, useStall } from './StuckWork.tsx';
@@ -26,7 +26,7 @@ export function Frame({ session, children }: { session: Session; children: React
     return (
       <>
         <ClosedForms />
-        <Card title="Signing out…" />
+        <SigningOut />
       </>
     );
   }
@@ -48,6 +48,15 @@ export function Frame({ session, children }: { session: Session; children: React
       <StuckWork session={session} />
       {isOutdated ? <Outdated session={session} /> : children}
     </>
+  );
+}
+
+function SigningOut() {
+  if (!useIsSignedOut()) return <Card title="Signing out…" />;
+  return (
+    <Card title="You are signed out">
+      <Form button="Go to the start page" onSubmit={restart} />
+    </Card>
   );
 }
 

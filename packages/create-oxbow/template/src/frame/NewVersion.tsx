@@ -69,7 +69,7 @@ function Reload({ session, why }: { session: Session | null; why: string }) {
   if (cannotSave) return <p role="alert">{why} Wait until your changes have synced.</p>;
   return (
     <Notice button="Reload" onClick={loadDeployedVersion}>
-      {why} Reloading keeps your changes.
+      {why} Reloading keeps what you have saved, so first save or copy what you are typing.
     </Notice>
   );
 }

@@ -4,14 +4,14 @@
  */
 import type { Refusal, RefusalKind, Refusals as Handling } from '@oxbow/sdk/forms';
 import { useRefusals } from '@oxbow/sdk/forms/react';
-import { useLive, useSpace } from '@oxbow/sdk/react';
-import { membersSpaceOf } from '@oxbow/sdk/workspaces';
+import { useSpace } from '@oxbow/sdk/react';
 import type { ReactNode } from 'react';
 import type { Session, Space } from '../account/session.ts';
 import { FORMS } from '../app/forms.ts';
 import { openForm } from '../kit/forms.ts';
 import { countOf, Unfold } from '../kit/Notice.tsx';
 import { enteredInWords, reasonOf } from '../kit/reasons.ts';
+import { useNames } from './names.ts';
 
 /** Sending a share link again after a restore could revive one that was revoked. */
 const OPTIONS = { forms: FORMS, finalCodes: ['link-ended'] };
@@ -21,6 +21,7 @@ export function headline(kind: RefusalKind, count: number): string {
   const restored = 'The server was restored from a backup';
   return {
     rejected: count === 1 ? 'Your change was not saved.' : `${changes} were not saved.`,
+    redundant: `${changes} of yours turned out to be needless, because what you entered is already there.`,
     merged: `A part of ${changes} of yours may be missing, because somebody else made one too.`,
     alternative: 'Your first choice was taken, so you got another.',
     'rolled-back': `${restored} and has lost ${changes} of yours.`,
@@ -38,8 +39,14 @@ interface Place {
   name: string;
 }
 
-/** `except` lists the kinds that another notice explains. */
-export function Refusals({ except, ...place }: Place & { except: readonly RefusalKind[] }) {
+interface RefusalsProps extends Place {
+  /** The kinds that another notice explains. */
+  except: readonly RefusalKind[];
+  /** False if the space's workspace is not in the user's list, so that no form can open. */
+  hasForms: boolean;
+}
+
+export function Refusals({ except, hasForms, ...place }: RefusalsProps) {
   const space = useSpace(place.replica, place.name);
   const handling = useRefusals(place.replica, space, OPTIONS);
   const kinds = new Set(handling.list.map(({ kind }) => kind));
@@ -49,7 +56,7 @@ export function Refusals({ except, ...place }: Place & { except: readonly Refusa
     const changes = handling.list.filter((change) => change.kind === kind);
     const only = changes.length === 1 ? changes[0] : undefined;
     const buttonsFor = (chosen: Refusal[]) => (
-      <Buttons space={space} handling={handling} kind={kind} changes={chosen} />
+      <Buttons space={space} handling={handling} kind={kind} changes={chosen} hasForms={hasForms} />
     );
     return (
       <div key={kind} role="alert" className="wrapping">
@@ -91,15 +98,13 @@ interface ChangesProps extends Place {
 
 /** A refused change may hold the only copy of what the user wrote. */
 function Changes({ replica, name, changes, isBrief, buttonsFor }: ChangesProps) {
-  // The user's home belongs to no workspace, and has no members.
-  const people = useSpace(replica, name.startsWith('{') ? membersSpaceOf(name) : name);
-  const members = useLive(people, (tx) => tx.member.all());
-  const names = new Map(members.map((member) => [member.user, member.name]));
+  const names = useNames(replica, name);
   return changes.map((change) => (
     <div key={change.key} className="change row wrapping">
       <span>
         {!isBrief && <b>{reasonFor(change) ?? change.name}</b>}
         {enteredInWords(change.entered, names)}
+        {change.isSuperseded && <i>You changed this again, so the form has your later typing.</i>}
       </span>
       {buttonsFor?.([change])}
     </div>
@@ -111,12 +116,13 @@ interface ButtonsProps {
   handling: Handling;
   kind: RefusalKind;
   changes: readonly Refusal[];
+  hasForms: boolean;
 }
 
-function Buttons({ space, handling, kind, changes }: ButtonsProps) {
+function Buttons({ space, handling, kind, changes, hasForms }: ButtonsProps) {
   const isOne = changes.length === 1;
   const count = countOf(changes.length, 'change');
-  const edit = isOne ? changes[0]?.editable : undefined;
+  const edit = isOne && hasForms ? changes[0]?.editable : undefined;
   // Sent again, an edit of a field that has changed would only be refused again.
   const retriable = changes.filter(
     ({ canRetry, editable, rejection }) => canRetry && !(editable && rejection?.code === 'changed'),

@@ -37,8 +37,9 @@ export function StuckWork({ session: { replica, home } }: { session: Session }) 
     <>
       {withdrawn.length > 0 && (
         <Notice button="Skip" onClick={skip}>
-          {countOf(count, 'change')} cannot be sent, because you used a feature that has since been
-          withdrawn. Wait for it to return, or skip what needs it and send the rest.
+          {countOf(count, 'change')} cannot be sent, because {count > 1 ? 'at least one' : 'it'}{' '}
+          needs a feature that has since been withdrawn. Wait for the feature to return, or skip
+          what needs it and send the rest.
         </Notice>
       )}
       {cause && (

@@ -17,7 +17,8 @@ export function UnfinishedWork({ session: { replica, home } }: { session: Sessio
   const lost = spaces.filter(({ lost }) => lost);
   const recovering = spaces.filter((space) => isRecovering(space) && !space.lost);
   const waiting = recovering.reduce((sum, { pending }) => sum + pending, 0);
-  const { shown } = useShownWorkspace(home);
+  const { workspaces, shown } = useShownWorkspace(home);
+  const listed = workspaces.flatMap(({ id }) => [workspaceSpace(id), teamSpace(id)]);
   // A change that the device refuses is no conflict yet, so also watch where the user is working.
   const watched = new Set([
     home.id,
@@ -32,12 +33,14 @@ export function UnfinishedWork({ session: { replica, home } }: { session: Sessio
           <Refusals
             replica={replica}
             name={name}
+            hasForms={listed.includes(name)}
             except={waiting > 0 ? ['unsendable', 'waiting'] : ['unsendable']}
           />
         </Suspense>
       ))}
       {waiting > 0 && <p role="alert">{headline('waiting', waiting)}</p>}
       {lost.length > 0 && <LostWork replica={replica} lost={lost} />}
+      <div className="scroll-hint" aria-hidden />
     </div>
   );
 }

@@ -3,7 +3,7 @@
  * from its workspace, or because the page is out of date.
  */
 import { useEffect, useRef, useSyncExternalStore } from 'react';
-import { useLeaveWarning } from './hash.ts';
+import { useLeaveWarning, useWholeHash } from './hash.ts';
 import { Notice } from './Notice.tsx';
 import { enteredInWords } from './reasons.ts';
 
@@ -15,21 +15,22 @@ function subscribe(listener: () => void) {
   return () => listeners.delete(listener);
 }
 
-function keep(form: string, typed?: object): void {
+export function keep(form: string, typed?: object): void {
   closed = [...closed.filter((one) => one.form !== form), ...(typed ? [{ form, typed }] : [])];
   for (const listener of listeners) listener();
 }
 
 export function useKeptIfClosed(form: string, typed: object | undefined): void {
-  const latest = useRef(typed);
-  useEffect(() => void (latest.current = typed));
+  const hash = useWholeHash();
+  const latest = useRef({ typed, hash });
+  useEffect(() => void (latest.current = { typed, hash }));
   useEffect(() => {
-    const openedAt = location.hash;
     // A hot reload ends this effect without closing the form.
-    if (latest.current) keep(form);
+    if (latest.current.typed) keep(form);
     return () => {
-      // At another URL, the user has saved their typing or agreed to discard it.
-      if (latest.current && location.hash === openedAt) keep(form, latest.current);
+      const last = latest.current;
+      // If a new URL has closed the form, the user has saved their typing or agreed to leave it.
+      if (last.typed && location.hash === last.hash) keep(form, last.typed);
     };
   }, [form]);
 }

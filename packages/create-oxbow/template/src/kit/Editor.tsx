@@ -79,6 +79,7 @@ export function Choices<Option extends string>(props: ChoicesProps<Option>) {
 interface ClashProps<Name> {
   draft: {
     clashes: readonly string[];
+    refused: readonly string[];
     keepTyped(field: Name): void;
     takeCurrent(field: Name): void;
   };
@@ -87,12 +88,26 @@ interface ClashProps<Name> {
   now: ReactNode;
 }
 
-/** Asks which version to keep. It blames nobody, because the newer one may be the user's own. */
+/**
+ * Asks which version to keep, or marks typing that an earlier, refused change has put into the
+ * field. It blames nobody, because the newer version may be the user's own.
+ */
 export function Clash<Name extends string>({ draft, field, now }: ClashProps<Name>) {
+  const current = now || now === 0 ? <q>{now}</q> : 'empty';
+  if (draft.refused.includes(field)) {
+    return (
+      <p role="alert" className="wrapping">
+        <span>You entered this in a change that was refused. Right now, it is {current}.</span>
+        <button type="button" onClick={() => draft.takeCurrent(field)}>
+          Drop my earlier typing
+        </button>
+      </p>
+    );
+  }
   if (!draft.clashes.includes(field)) return null;
   return (
     <p role="alert" className="wrapping">
-      <span>In the meantime, this has become {now || now === 0 ? <q>{now}</q> : 'empty'}.</span>
+      <span>In the meantime, this has become {current}.</span>
       <button type="button" onClick={() => draft.takeCurrent(field)}>
         Replace my typing
       </button>

@@ -1,6 +1,6 @@
 /** A form of one line. It keeps its text while the user visits other screens of the app. */
 import { useState } from 'react';
-import { useKeptIfClosed } from './ClosedForms.tsx';
+import { keep, useKeptIfClosed } from './ClosedForms.tsx';
 import { Form } from './Form.tsx';
 import { useLeaveWarning } from './hash.ts';
 
@@ -11,6 +11,15 @@ interface QuickAddProps {
   isReadOnly: boolean;
   /** If it throws, the form shows the message and keeps the text. */
   onAdd: (text: string) => void;
+}
+
+/** Moves the texts into notices, for a space whose screen the user can no longer open. */
+export function closeQuickAdds(space: string): void {
+  for (const [key, text] of Object.entries<string>(sessionStorage)) {
+    if (!key.startsWith(`${space} `)) continue;
+    if (text.trim() !== '') keep(key, { [key.slice(space.length + 1)]: text });
+    sessionStorage.removeItem(key);
+  }
 }
 
 export function QuickAdd({ team, label, placeholder, isReadOnly, onAdd }: QuickAddProps) {

@@ -23,6 +23,10 @@ export function useHash(name: string): string | null {
   return useSyncExternalStore(subscribe, read);
 }
 
+export function useWholeHash(): string {
+  return useSyncExternalStore(subscribe, () => shownHash);
+}
+
 export function mayLeave(): boolean {
   return drafts.screen + drafts.page === 0 || confirm('Discard what you have typed?');
 }

@@ -22,7 +22,7 @@ export function reasonOf({ code, detail }: { code: string; detail?: unknown }): 
   return typeof detail === 'string' ? detail : (REASONS[code] ?? `Reason: ${code}.`);
 }
 
-/** The names of users by their IDs. */
+/** The names of users and rows by their IDs. */
 type Names = ReadonlyMap<string, string>;
 
 export function enteredInWords(entered: unknown, names?: Names): string {

@@ -1,12 +1,14 @@
 /** Lets the user select or create a workspace. Their workspaces are listed in their home space. */
 import { useHealth, useLive } from '@oxbow/sdk/react';
 import { foundWorkspace } from '@oxbow/sdk/workspaces';
-import { Suspense, useState } from 'react';
+import { Suspense, useEffect, useState } from 'react';
 import type { Session, Space } from '../account/session.ts';
+import { teamSpace } from '../app/base.ts';
 import { NEW, useShownWorkspace } from '../frame/shown.ts';
 import { Card, Form, NameField } from '../kit/Form.tsx';
 import { navigate, useHash } from '../kit/hash.ts';
 import { Notice } from '../kit/Notice.tsx';
+import { closeQuickAdds } from '../kit/QuickAdd.tsx';
 import { Workspace, type Sharing } from './Workspace.tsx';
 
 export function Workspaces({ session, Sharing }: { session: Session; Sharing?: Sharing }) {
@@ -84,6 +86,9 @@ function NewWorkspace({ session: { home, user } }: { session: Session }) {
 /** Tells the user why a workspace has disappeared from their list. */
 function FormerWorkspaces({ home }: { home: Space }) {
   const former = useLive(home, (tx) => tx.formerWorkspace.all());
+  useEffect(() => {
+    for (const { id, notice } of former) if (notice) closeQuickAdds(teamSpace(id));
+  }, [former]);
   return former.map(({ id, notice }) => {
     if (notice === undefined) return null;
     return (
