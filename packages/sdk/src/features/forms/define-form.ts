@@ -1,5 +1,7 @@
 /** A form names its mutations and fields, which is how it recognizes its own refused typing. */
 import type { AppDefinition, ArgsOf, MutationName, ReadTx } from '../../model/index.js';
+import { explain } from '../../protocol/data/explain.js';
+import { withCure } from '../../protocol/data/with-cure.js';
 import { OxbowError } from '../../protocol/index.js';
 import type { FormShape } from './machine/typing.js';
 
@@ -63,8 +65,8 @@ export function defineForm<
   const { name, row, edit, create, fields } = options;
   const mutations = [edit, create].filter((mutation) => mutation !== undefined);
   if (mutations.length === 0 || mutations.some((mutation) => !app.definitions.has(mutation))) {
-    const cure = "Give it `edit`, `create` or both, with the names of the app's mutations.";
-    throw new OxbowError('bad-argument', `The form '${name}' cannot be saved. ${cure}`);
+    const cure = explain("Give it `edit`, `create` or both, with the names of the app's mutations.");
+    throw new OxbowError('bad-argument', withCure(`The form '${name}' cannot be saved.`, cure));
   }
   return { app, name, row, edit, create, fields };
 }

@@ -7,6 +7,8 @@ import type { Conflict } from '../../api/conflict.js';
 import type { Replica } from '../../api/replica.js';
 import type { PendingUpdate, Space } from '../../api/space.js';
 import type { AppDefinition } from '../../model/index.js';
+import { explain } from '../../protocol/data/explain.js';
+import { withCure } from '../../protocol/data/with-cure.js';
 import { OxbowError, updateKey } from '../../protocol/index.js';
 import { hiddenIn, onHidden, setHiddenIn } from './drivers/hidden-keys.js';
 import { isEditOfRow } from './machine/edits.js';
@@ -90,7 +92,8 @@ export function watchRefusals(
   const readPending = () => whileOpen(space, () => space.pending(), NONE);
 
   function retry(chosen: readonly Refusal[]): void {
-    mustAll(chosen, ({ canRetry }) => canRetry, 'Retry only the refusals that have `canRetry`.');
+    const cure = explain('Retry only the refusals that have `canRetry`.');
+    mustAll(chosen, ({ canRetry }) => canRetry, cure);
     const all = readConflicts().map((conflict) => ({ conflict, ...ofConflict(conflict, options) }));
     const wanted = new Set([...chosen.map(({ key }) => key), ...chosen.flatMap(tiesOf)]);
     for (const one of all) {
@@ -99,7 +102,8 @@ export function watchRefusals(
   }
 
   function dismiss(chosen: readonly Refusal[]): void {
-    const cure = 'A pending update is sent whatever you do, so dismiss only what has `canDismiss`.';
+    const cure = explain(
+      'A pending update is sent whatever you do, so dismiss only what has `canDismiss`.');
     mustAll(chosen, ({ canDismiss }) => canDismiss, cure);
     const keys = new Set(chosen.map(({ key }) => key));
     const conflicts = readConflicts().filter(({ id }) => keys.has(updateKey(id)));
@@ -107,7 +111,8 @@ export function watchRefusals(
   }
 
   function hide(chosen: readonly Refusal[]): void {
-    mustAll(chosen, ({ kind }) => kind === 'pending', "Hide only refusals of the kind 'pending'.");
+    const cure = explain("Hide only refusals of the kind 'pending'.");
+    mustAll(chosen, ({ kind }) => kind === 'pending', cure);
     const hidden = new Set([...hiddenIn(space.id).split('\n'), ...chosen.map(({ key }) => key)]);
     const stillPending = readPending().map(({ id }) => updateKey(id));
     setHiddenIn(space.id, stillPending.filter((key) => hidden.has(key)));
@@ -132,8 +137,9 @@ export function watchRefusals(
     const list = [
       ...conflicts.map((conflict): Refusal => {
         const one = ofConflict(conflict, options);
-        if (!redundantKeys.has(one.key)) return { ...one, isSuperseded: supersededKeys.has(one.key) };
-        return { ...one, kind: 'redundant', editable: undefined, canRetry: false };
+        return redundantKeys.has(one.key)
+          ? { ...one, kind: 'redundant', editable: undefined, canRetry: false }
+          : { ...one, isSuperseded: supersededKeys.has(one.key) };
       }),
       ...pending.flatMap((update) => (standing && ofPending(update, standing)) ?? [])
         .filter(({ kind, key }) => kind !== 'pending' || !hiddenKeys.has(key)),
@@ -212,7 +218,7 @@ function redundantIn(space: Space<AppDefinition>, typings: readonly RefusedTypin
 function supersededIn(typings: readonly RefusedTyping[]): Set<string> {
   const superseded = new Set<string>();
   const typedLater = new Set<string>();
-  for (const { key, id, to, form, forms } of typings.toReversed()) {
+  for (const { key, id, to, form, forms } of [...typings].reverse()) {
     const inputsIn = ({ name }: FormShape) =>
       Object.keys(to).map((field) => JSON.stringify([name, id, field]));
     if (inputsIn(form).some((input) => typedLater.has(input))) superseded.add(key);
@@ -238,5 +244,6 @@ function tiesOf({ editable }: Refusal): string[] {
 function mustAll(chosen: readonly Refusal[], fits: (one: Refusal) => boolean, cure: string): void {
   const unfit = chosen.find((one) => !fits(one));
   if (unfit === undefined) return;
-  throw new OxbowError('bad-argument', `The call of '${unfit.name}' is '${unfit.kind}'. ${cure}`);
+  const cause = `The call of '${unfit.name}' is '${unfit.kind}'.`;
+  throw new OxbowError('bad-argument', withCure(cause, cure));
 }
