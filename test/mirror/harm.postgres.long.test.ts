@@ -372,7 +372,7 @@ describe.concurrent('the mirror is not wrong or stuck in silence', () => {
     await idle();
     const file = join(site.folder, `${name}.jsonl`);
     writeFileSync(file, '{"table":"stock","row":{"id":1,"count":1}}\n');
-    await oxbow('space', 'import', file, '--space', `${name}/3`, ...site.door);
+    await oxbow('space', 'import', file, '--space', `${name}/3`, '--unchecked', ...site.door);
     await expect.poll(() => device.read([`${name}/3`], (tx) => tx.in(`${name}/3`).stock.all())).toEqual([]);
   });
 
