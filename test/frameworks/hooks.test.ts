@@ -458,5 +458,6 @@ test.each(['createSSRApp', 'createApp'] as const)('a store of Vue opens although
 });
 
 test('Vue has each hook of React', () => {
-  expect(Object.keys(forVue).sort()).toEqual([...Object.keys(forReact), 'useQuery'].sort());
+  const inEntriesOfTheirOwn = ['useDraft', 'useQuery', 'useRefusals'];
+  expect(Object.keys(forVue).sort()).toEqual([...Object.keys(forReact), ...inEntriesOfTheirOwn].sort());
 });
