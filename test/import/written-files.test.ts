@@ -136,7 +136,9 @@ it('a row is either stored exactly as `put` stores it, or refused because `put` 
     } catch (error) {
       expect(error).toMatchObject({ code: 'value-too-large' });
     }
-    return open.query((tx) => tx.task.all());
+    const stored = open.query((tx) => tx.task.all());
+    open.close();
+    return stored;
   }
 
   const seen = { stored: 0, refused: 0 };
