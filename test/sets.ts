@@ -57,7 +57,7 @@ export const SHARING: readonly string[] = readFileSync(new URL('sharing-processe
   .split('\n').filter((line) => line !== '' && !line.startsWith('#'));
 
 /**
- * The gate runs these with the clients and servers of only three releases (released/builds.ts), and
+ * The gate runs these with the clients and servers of only four releases (released/builds.ts), and
  * the extended set runs them again with those of all releases.
  */
 export const WITH_OLD_PROGRAMS: readonly string[] = [

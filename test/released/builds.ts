@@ -27,9 +27,11 @@ export const BUILDS_BY_AGE: readonly string[] = [
 ];
 
 /**
- * The gate opens the data of every release, but runs the clients and servers only of the oldest one
- * and of the two newest, because it would otherwise grow with each release. List a test file that
- * asks this in `WITH_OLD_PROGRAMS` of test/sets.ts, so that the extended set runs the others.
+ * The gate opens the data of every release, but would grow with each one if it also ran all their
+ * clients and servers. So it runs those of the oldest, of the two newest, and of `NEWEST`, without
+ * which most apps here would meet no old program. List a test file that asks this in
+ * `WITH_OLD_PROGRAMS` of test/sets.ts, so that the extended set runs the others.
  */
 export const runsProgramsOf = (build: string): boolean =>
-  process.env.OXBOW_OLD_PROGRAMS !== 'few' || !BUILDS_BY_AGE.slice(1, -2).includes(build);
+  process.env.OXBOW_OLD_PROGRAMS !== 'few' || build === NEWEST
+  || !BUILDS_BY_AGE.slice(1, -2).includes(build);
