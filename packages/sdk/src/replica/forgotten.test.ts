@@ -41,10 +41,11 @@ test.each(['a commit', 'a full transfer'])('updates from a file that another tab
   expect(one.space.tentative).toHaveLength(3);
 });
 
-test('an own update does not wait for updates from a file', () => {
+test('an own update names the updates from a file as seen, but does not wait for them', () => {
   const one = withRescued();
   one.mutate(...bump('n'));
-  expect(one.ownUpdates()[0]?.context).toEqual({ csn: 0, vector: {} });
+  const seen = [{ replica: 'old', seq: 2, at: 5002 }];
+  expect(one.ownUpdates()[0]?.context).toEqual({ csn: 0, vector: {}, seen });
 });
 
 test('updates from a file also get new ids if only a full transfer shows that their ids are taken', () => {
