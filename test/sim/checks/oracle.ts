@@ -83,7 +83,7 @@ export function checkViews(
         && (space.wasOurs(of.replica) || space.settledSeq(of.replica) > 0);
       const found = isSettled ? settled.outcome : replayedOutcomes.get(key);
       if (found?.kind === 'rejected') return 'refused';
-      // If the replica has forgotten the outcome, its undo stays as it was until the server decides.
+      // If the replica has forgotten the outcome, the undo stays as it was shown.
       const isKnown = !isSettled || space.insides.state.refusals.standingOf(of) !== 'unknown';
       return isKnown && isOutdatedBy(update.needs, of, found) ? 'changed' : 'stands';
     };
