@@ -15,7 +15,7 @@ export default defineConfig({
     target: 'es2023',
     sourcemap: true,
     // The calendar uses nearly every feature of the SDK, and has them in one file on purpose.
-    chunkSizeWarningLimit: 600,
+    chunkSizeWarningLimit: 650,
     rolldownOptions: {
       input: ['index.html', 'demo.html', 'demo-device.html'],
       // The large libraries change rarely. In files of their own they stay in the browser's cache
