@@ -361,6 +361,11 @@ export class SimProgram implements Viewer, Customer {
     this.#closed.clear();
     this.#trace('has its store deleted');
     this.#disk.delete();
+    // The new store is written from memory, so the own commits of all other spaces are gone.
+    for (const space of this.#parts.spaces) {
+      const isInMemory = this.#host?.machine.space(spaceId(space)) !== undefined;
+      if (!isInMemory) this.#parts.setting.shown.forgot(this.name, space);
+    }
   }
 
   /** Ends the faults of this program: it runs, is online, and its disk works. */
