@@ -102,6 +102,23 @@ describe('an update that a peer has seen, and whose number a copy has used', () 
 
     expect(conflictsOf(bob)).toEqual(['setMoney order']);
   });
+
+  it('gives the peer that conflict even if the commit of the copy reaches it before it sends', () => {
+    const { world, join, write, comeBack, ann, copy } = scene();
+    const bob = join('bob');
+    world.connect(ann, bob);
+    write(ann, 'setMoney', { other: 1 }, 'other');
+    write(bob, 'setMoney', { other: 2 });
+    write(copy, 'add', { id: 'c', by: 1 }, 'other');
+    comeBack(copy);
+    const resume = bob.machine.joint.order.hold('all');
+    comeBack(bob);
+
+    resume();
+    comeBack(bob, ann);
+
+    expect(conflictsOf(bob)).toEqual(['setMoney order']);
+  });
 });
 
 it('an imported update whose number a copy has used does not overwrite what was made on top of it', () => {

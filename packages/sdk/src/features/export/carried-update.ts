@@ -9,11 +9,11 @@ import { isRival, updateKey } from '../../protocol/index.js';
 import type {
   CommitEntry, Mark, ReplicaId, Update, UpdateId, Value,
 } from '../../protocol/index.js';
+import { keptCommitsWith } from '../../replica/log/kept-by-id.js';
 import { isEntryOf } from '../../replica/log/recent-log.js';
 import { isSameWish, type LogEntry } from '../../replica/log/log.js';
 import type { FinalOutcome, Receipt as Held, Stage } from '../../replica/log/receipt.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
-import type { SpaceState } from '../../replica/space/state.js';
 
 type Reader<A extends AppDefinition> = Pick<SpaceReplica<A>, 'insides' | 'subscribe' | 'askedFor'>;
 
@@ -119,8 +119,8 @@ export class CarriedUpdate<A extends AppDefinition> implements Held {
   /** The kept commits whose present or first id is that of this update. */
   get #bearers(): readonly CommitEntry[] {
     const { id, formerly = id } = this.#update;
-    const byId = keptById(this.#replica.insides.state);
-    const found = new Set([id, formerly].flatMap((one) => byId.get(updateKey(one)) ?? []));
+    const { state } = this.#replica.insides;
+    const found = new Set([id, formerly].flatMap((one) => keptCommitsWith(one, state)));
     return [...found].sort((a, b) => a.csn - b.csn).filter(({ id: of, body }) =>
       isSameId(of, id) || isSameId(body?.formerly ?? of, formerly));
   }
@@ -147,25 +147,6 @@ export class CarriedUpdate<A extends AppDefinition> implements Held {
     const { replica, seq } = state.ids.reissued.get(updateKey(formerly)) ?? this.#heldAs;
     return replica !== id.replica && seq <= state.settledSeq(replica) ? UNKNOWN : undefined;
   }
-}
-
-type ById = ReadonlyMap<string, readonly CommitEntry[]>;
-const indexes = new WeakMap<object, { readonly at: string; readonly byId: ById }>();
-
-/** The kept commits by their present and first ids. All updates of a file share this index. */
-function keptById(state: Pick<SpaceState<AppDefinition>, 'kept' | 'history' | 'csn'>): ById {
-  const at = `${state.csn} ${state.history}`;
-  const known = indexes.get(state);
-  if (known?.at === at) return known.byId;
-  const byId = new Map<string, CommitEntry[]>();
-  for (const entry of state.kept.entries()) {
-    const { id, body: { formerly } = {} } = entry;
-    for (const key of (formerly ? [id, formerly] : [id]).map(updateKey)) {
-      byId.set(key, [...byId.get(key) ?? [], entry]);
-    }
-  }
-  indexes.set(state, { at, byId });
-  return byId;
 }
 
 const isSameId = (a: UpdateId, b: UpdateId): boolean => a.seq === b.seq && a.replica === b.replica;

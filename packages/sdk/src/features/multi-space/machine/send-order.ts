@@ -19,6 +19,7 @@ import { reconnectMsMax, stallMs } from '../../../protocol/data/limits.js';
 import { DelayedUpdates } from '../../../protocol/exchange/delayed-updates.js';
 import { byReplica, updateKey } from '../../../protocol/index.js';
 import type { Delays, Predecessor, Sending, SpaceId, Update } from '../../../protocol/index.js';
+import { keptCommitsWith } from '../../../replica/log/kept-by-id.js';
 import type { LogEntry } from '../../../replica/log/log.js';
 import type { AuthorOrder, ReplicaMachine } from '../../../replica/machine.js';
 import type { OpenSpace } from '../../../replica/space/open-space.js';
@@ -42,6 +43,8 @@ const LOOK_MS = 1_000;
 
 /** `waits`, `dropped`: the server need not be told of the predecessor. Else: what to tell it. */
 type Verdict = 'waits' | 'dropped' | Predecessor;
+
+type SpaceState = OpenSpace['replica']['insides']['state'];
 
 /** Why the first waiting update of a space is not sent. */
 interface Blocked {
@@ -246,8 +249,13 @@ export class SendOrder implements AuthorOrder {
     const state = this.#stateOf(space);
     if (state !== undefined && this.#isSettled(one)) {
       const standing = one.isNeeded === true ? standingIn(state, one) : 'stands';
-      if (standing === 'stands') return 'dropped';
       if (standing === 'refused') return without(one, standing);
+      if (standing === 'stands') {
+        // A copy of the peer's device may have used the number, which the server can tell.
+        const needsProof = one.ofPeer === 'used' && link.keepsOrder && !isProved(state, one);
+        if (!needsProof) return 'dropped';
+        if (space === placed.home) return one;
+      }
     }
     if (one.ofPeer !== undefined) return this.#ofAbsentPeer(placed, one, link);
     // Only the server knows what is settled in a space that is closed here. It is asked until it
@@ -434,7 +442,7 @@ export class SendOrder implements AuthorOrder {
 
   // ---- finding a predecessor
 
-  #stateOf(space: SpaceId): OpenSpace['replica']['insides']['state'] | undefined {
+  #stateOf(space: SpaceId): SpaceState | undefined {
     return this.#machine.spaces.get(space)?.replica.insides.state;
   }
 
@@ -458,13 +466,15 @@ export class SendOrder implements AuthorOrder {
  * The ledger does not count an update that was settled under a new id. Unless its commit is here,
  * it may have been rejected while the replica did not get single commits.
  */
-function standingIn(state: OpenSpace['replica']['insides']['state'], one: Predecessor): Standing {
+function standingIn(state: SpaceState, one: Predecessor): Standing {
   const standing = state.refusals.standingOf(one);
   if (standing !== 'stands' || one.seq <= state.settledSeq(one.replica)) return standing;
-  const key = updateKey(one);
-  return state.kept.entries().some(({ body }) => body?.formerly && updateKey(body.formerly) === key)
-    ? standing : 'unknown';
+  return keptCommitsWith(one, state).some(({ body }) => body?.formerly) ? standing : 'unknown';
 }
+
+/** True if a kept commit is of this very update, and not just of one with its id. */
+const isProved = (state: SpaceState, one: Predecessor): boolean =>
+  keptCommitsWith(one, state).some(({ body, madeAt = body?.at }) => madeAt === one.at);
 
 /**
  * The update goes without this predecessor. If it is needed, the server rejects the update. If the
