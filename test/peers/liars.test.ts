@@ -467,7 +467,7 @@ describe('a peer that lies', () => {
   it('cannot use up the counter of a space', () => {
     const { world, ann, mallory } = two();
     world.connect(ann, mallory);
-    mallory.open('team').insides.state.lamport = 2 ** 31;
+    mallory.open('team').insides.state.clock.saw(2 ** 31);
     mallory.add(1);
     world.settle();
     expect(ann.total()).toBe(0);

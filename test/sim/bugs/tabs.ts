@@ -170,8 +170,8 @@ const bugs: readonly ListedBug[] = [
     put: 'lamport: record.lamport',
     without: {
       file: `${sdk}/replica/space/state.ts`,
-      find: 'Math.max(this.lamport, this.settledMark(this.ids.replica)?.lamport ?? 0) + 1',
-      put: 'this.lamport + 1',
+      find: 'this.clock.next(this.settledMark(this.ids.replica)?.lamport)',
+      put: 'this.clock.next()',
     },
   },
   {

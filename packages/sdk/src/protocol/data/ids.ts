@@ -1,7 +1,6 @@
 /**
  * The ids in messages. An update is identified for ever by its space, its replica and its number
- * (`seq`). Tentative updates are ordered by their stamp, which is a Lamport counter and the replica
- * id. Lamport, "Time, Clocks", 1978; Terry et al., SOSP'95 §4.
+ * (`seq`). Terry et al., SOSP'95 §4.
  */
 
 declare const brand: unique symbol;

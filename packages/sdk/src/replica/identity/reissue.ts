@@ -11,6 +11,7 @@ import type {
   CommitEntry, Context, FormerPlace, Needs, ReplicaId, SpaceId, Update, UpdateId, VersionVector,
 } from '../../protocol/index.js';
 import type { ReplicaChanges, SpaceHead } from '../disk/changes.js';
+import type { LamportClock } from '../log/lamport-clock.js';
 import type { ChangeLog, Layers } from '../log/layers.js';
 import { LogEntry, type TentativeLog } from '../log/log.js';
 import type { Conflicts } from '../outcomes/conflict.js';
@@ -30,7 +31,7 @@ interface Issuer {
   readonly nextLamport: number;
   readonly isLeaderTab: boolean;
   readonly recoverableCommits: readonly CommitEntry[];
-  lamport: number;
+  readonly clock: LamportClock;
   nextSeq: number;
   knownSeq(replica: ReplicaId): number;
   settledSeq(replica: ReplicaId): number;
@@ -74,7 +75,7 @@ export function reissue(space: Space, replica: ReplicaId): void {
     // Count on from the updates that stay. If the server was restored, the old counters may be too
     // high for it.
     const top = layers.log.all.findLast(({ removed }) => !removed);
-    state.lamport = Math.max(state.committedLamport, top?.update.lamport ?? 0);
+    state.clock.highest = Math.max(state.committedLamport, top?.update.lamport ?? 0);
     ids.noteFormer([ids.profile]);
     ids.profile = replica;
     ids.nextProfile = undefined;
@@ -156,7 +157,7 @@ export function reissued(
       ...(formerly && { formerly }),
       ...(needs && { needs: needsAfter(needs, newIds) }), ...(order && { order }),
     };
-    state.lamport = update.lamport;
+    state.clock.saw(update.lamport);
     state.nextSeq += 1;
     const entry = new LogEntry(update, true, state.user);
     invariant(isUnheard(old) || entry.firstId === old.firstId, explain('a reissue keeps the first id'));

@@ -28,6 +28,7 @@ import type {
   Context, Effect, KeyText, Outcome, ReplicaId, SpaceId, Update, UpdateId, VersionVector,
 } from '../../protocol/index.js';
 import { EntryList, isLeft } from './entry-list.js';
+import { hasLowerStamp } from './lamport-clock.js';
 import type { FinalOutcome, Stage, UpdateReceipt } from './receipt.js';
 import { seek } from '../primitives/seek.js';
 
@@ -680,9 +681,4 @@ export function merged(
   return all.concat(fresh.slice(next));
 }
 
-/**
- * True if `a` stands before `b`. The stamps are compared without creating objects, because each
- * mutation calls this.
- */
-const isBelow = ({ update: a }: LogEntry, { update: b }: LogEntry): boolean =>
-  a.lamport < b.lamport || (a.lamport === b.lamport && a.id.replica < b.id.replica);
+const isBelow = (a: LogEntry, b: LogEntry): boolean => hasLowerStamp(a.update, b.update);

@@ -25,7 +25,6 @@ export interface Holding {
   readonly history: string;
   readonly isDropped: boolean;
   readonly csn: number;
-  readonly lamport: number;
   /** How many tentative updates of others the log holds. */
   readonly foreignCount: number;
   /** The number of that replica's last committed update. */

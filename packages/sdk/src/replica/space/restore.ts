@@ -41,7 +41,7 @@ export function restoreLog<A extends AppDefinition>(
     const entry = new LogEntry(update, own, state.userOf(replica));
     if (own) entry.stage = 'saved';
     entries.push(entry);
-    state.lamport = Math.max(state.lamport, update.lamport);
+    state.clock.saw(update.lamport);
   }
   log.insert(entries);
   for (const entry of log.entries) {

@@ -164,7 +164,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     runOnTop(layers, entry, { ready: noteNeeds(layers, entry, undoes), onWrite: this.#onWrite });
     noteFailedRow(entry);
     state.nextSeq += 1;
-    state.lamport = entry.update.lamport;
+    state.clock.saw(entry.update.lamport);
 
     // The update is written at the end of the turn, and sent when it is on disk. If another tab
     // writes to the disk, the update goes to that tab at once.

@@ -24,6 +24,7 @@ import type { Committer } from '../identity/own-commits.js';
 import { OwnIds } from '../identity/own-ids.js';
 import { Conflicts } from '../outcomes/conflict.js';
 import { RecentLog } from '../log/recent-log.js';
+import { LamportClock } from '../log/lamport-clock.js';
 import { Ledger } from '../log/ledger.js';
 import { RowMigrations } from '../log/row-migrations.js';
 import { TentativeLog } from '../log/log.js';
@@ -123,8 +124,7 @@ export class SpaceState<A extends AppDefinition> implements Holding {
    * when it sends all committed rows at once.
    */
   deletedCsn = 0;
-  /** The highest Lamport counter ever seen. The next own update gets a higher one. */
-  lamport: number;
+  readonly clock = new LamportClock();
   /** The number of the next own update. */
   nextSeq = 1;
   /** The last update of each earlier web page (disk/page-ends.ts). */
@@ -164,7 +164,7 @@ export class SpaceState<A extends AppDefinition> implements Holding {
     this.csn = head?.csn ?? 0;
     this.at = head?.at ?? 0;
     this.committedLamport = head?.lamport ?? 0;
-    this.lamport = this.committedLamport;
+    this.clock.saw(this.committedLamport);
     this.nextSeq = issuedAt(this.ids.tabNumber, stored) + 1;
     this.pageEnds = stored?.pageEnds ?? [];
     this.kept = new RecentLog(stored?.older);
@@ -292,7 +292,7 @@ export class SpaceState<A extends AppDefinition> implements Holding {
    * send rows with a counter that is too low.
    */
   get nextLamport(): number {
-    return Math.max(this.lamport, this.settledMark(this.ids.replica)?.lamport ?? 0) + 1;
+    return this.clock.next(this.settledMark(this.ids.replica)?.lamport);
   }
 
   settledMark(replica: ReplicaId): Mark | undefined {

@@ -5,13 +5,13 @@
  * *part* of it, at the same place in the order. So a reader at any place in any of these logs sees
  * all of the update, or nothing.
  *
- * Logs are in the order of *stamps*. The stamp of an update is a Lamport counter and the id of the
- * replica that made it.
+ * Logs are in the order of their updates' stamps (lamport-clock.ts).
  */
 import { Tables } from '../../../model/index.js';
 import type { AppDefinition, Written } from '../../../model/index.js';
 import { invariant } from '../../../protocol/index.js';
 import type { CommitEntry, SpaceId } from '../../../protocol/index.js';
+import { hasLowerStamp, type LamportClock } from '../../../replica/log/lamport-clock.js';
 import type { Layers, Rebased } from '../../../replica/log/layers.js';
 import type { RecentEntry } from '../../../replica/log/recent-log.js';
 import { LogEntry, merged, TentativeLog } from '../../../replica/log/log.js';
@@ -36,8 +36,8 @@ export interface Neighbour {
   readonly at: number;
   /** Empty until a server has sent anything. */
   readonly history: string;
-  /** The highest Lamport counter that was ever seen in that space. */
-  readonly lamport: number;
+  /** Must see each update that is put into the log of that space. */
+  readonly clock: LamportClock;
   /** True if a server has sent the rows of that space at least once. */
   readonly isLoaded: boolean;
   /** True if the server has said that the user may not read that space. */
@@ -48,11 +48,6 @@ export interface Neighbour {
   arriving(csn: number): CommitEntry | undefined;
   /** What the kept commits after this one have written. */
   writtenAfter(csn: number): readonly Written[];
-  /**
-   * Must be called when an update with this Lamport counter was put into the log of that space. New
-   * updates there get higher ones.
-   */
-  saw(lamport: number): void;
   /** Must be called when a new update has changed these rows of that space. */
   wrote(changes: readonly RowChange[]): void;
   /**
@@ -209,9 +204,8 @@ export class JointLog extends TentativeLog {
    * the same order.
    */
   readonly isBelow = (a: LogEntry, b: LogEntry): boolean => {
-    const [x, y] = [a.update, b.update];
-    if (x.lamport !== y.lamport) return x.lamport < y.lamport;
-    if (x.id.replica !== y.id.replica) return x.id.replica < y.id.replica;
+    if (hasLowerStamp(a.update, b.update)) return true;
+    if (hasLowerStamp(b.update, a.update)) return false;
     return this.homeOf(a) < this.homeOf(b);
   };
 

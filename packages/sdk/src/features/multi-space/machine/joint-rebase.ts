@@ -17,6 +17,7 @@ import type { Execution, NamedSpaces, Reader } from '../../../model/index.js';
 import { invariant, isForeign } from '../../../protocol/index.js';
 import type { CommitEntry, Effect, PlaceOfUpdate, SpaceId } from '../../../protocol/index.js';
 import { isLeft } from '../../../replica/log/entry-list.js';
+import { hasLowerStamp } from '../../../replica/log/lamport-clock.js';
 import { isCalm, isDue, isMet, lay, run } from '../../../replica/log/layers.js';
 import type { Committed, Layers, Rebased } from '../../../replica/log/layers.js';
 import { noRows, PartEntry, type Joint, type Neighbour } from './joint-log.js';
@@ -214,7 +215,7 @@ export class JointRebase extends Rebase {
       if (part === undefined) {
         part = new PartEntry(whole, home);
         log.addPart(part);
-        neighbour.saw(whole.update.lamport);
+        neighbour.clock.saw(whole.update.lamport);
         // The new entry has moved all later ones by one place.
         const lane = this.#laneOf(space);
         if (lane !== undefined) lane.next = log.placeOf(part) + 1;
@@ -266,9 +267,8 @@ const isAtEnd = ({ joint: { log }, next }: Lane): boolean => next >= log.all.len
 function isBelow(a: Lane, b: Lane): boolean {
   const [entryA, entryB] = [a.joint.log.all[a.next], b.joint.log.all[b.next]];
   if (entryA === undefined || entryB === undefined) return entryA !== undefined;
-  const [x, y] = [entryA.update, entryB.update];
-  if (x.lamport !== y.lamport) return x.lamport < y.lamport;
-  if (x.id.replica !== y.id.replica) return x.id.replica < y.id.replica;
+  if (hasLowerStamp(entryA.update, entryB.update)) return true;
+  if (hasLowerStamp(entryB.update, entryA.update)) return false;
   return a.joint.log.homeOf(entryA) < b.joint.log.homeOf(entryB);
 }
 

@@ -62,8 +62,8 @@ export class JointSpace implements Neighbours, Joint {
     // Only an update that repeats a lost commit has a date already. It is as old as that commit.
     const lostAt = context.dates?.[this.space] ?? Infinity;
     for (const space of run.parts?.keys() ?? []) {
-      const { lamport: highest = 0, csn = 0, at = 0 } = this.find(space) ?? {};
-      lamport = Math.max(lamport, highest + 1);
+      const { clock, csn = 0, at = 0 } = this.find(space) ?? {};
+      lamport = Math.max(lamport, clock?.next() ?? 0);
       if (csn > 0) context = { ...context, spaces: { ...context.spaces, [space]: csn } };
       const date = Math.min(at, lostAt);
       if (csn > 0 && date > 0) context = { ...context, dates: { ...context.dates, [space]: date } };
@@ -82,7 +82,7 @@ export class JointSpace implements Neighbours, Joint {
       const { joint: { log }, layers: { overlay } } = neighbour;
       const part = new PartEntry(whole, this.space);
       log.addPart(part);
-      neighbour.saw(whole.update.lamport);
+      neighbour.clock.saw(whole.update.lamport);
       partsIn.add(space);
       const changes = effects.map((effect) => overlay.putOnTop(effect, part));
       const laid = effects.map(({ table, key }, i) =>
@@ -200,7 +200,7 @@ export class JointSpace implements Neighbours, Joint {
         parts.push(new PartEntry(whole, this.space));
         whole.partsIn = new Set([...whole.partsIn ?? [], space]);
         whole.stale = true;
-        neighbour.saw(whole.update.lamport);
+        neighbour.clock.saw(whole.update.lamport);
       }
     }
     for (const [space, parts] of lacking) this.find(space)?.joint.log.addParts(parts);

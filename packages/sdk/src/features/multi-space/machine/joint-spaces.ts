@@ -87,13 +87,12 @@ function jointOf({ insides: { state } }: SpaceReplica): JointSpace | undefined {
 
 function neighbour(joint: JointSpace, { insides, isLoaded }: SpaceReplica): Neighbour {
   const { state, settler } = insides;
-  const { layers, csn, at, history, lamport, kept } = state;
+  const { layers, csn, at, history, clock, kept } = state;
   return {
-    joint, layers, csn, at, history, lamport, isLoaded, isForbidden: joint.isForbidden,
+    joint, layers, csn, at, history, clock, isLoaded, isForbidden: joint.isForbidden,
     committed: (of) => kept.since(of - 1).find(({ entry }) => entry.csn === of),
     arriving: (of) => kept.arriving.get(of),
     writtenAfter: (of) => kept.writtenAfter(of),
-    saw: (seen) => { state.lamport = Math.max(state.lamport, seen); },
     wrote: (changes) => {
       for (const change of changes) insides.onWrite(change);
       insides.changed();

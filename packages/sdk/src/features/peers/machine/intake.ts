@@ -147,7 +147,7 @@ export class Intake {
     const counters = new Map<string, number>();
     const counterOf = (id: UpdateId): number =>
       counters.get(updateKey(id)) ?? state.held(id)?.update.lamport ?? 0;
-    let highest = Math.max(state.lamport, limits.lamportFreeMax);
+    let highest = Math.max(state.clock.highest, limits.lamportFreeMax);
     for (const update of given) {
       const { id: { replica, seq }, lamport } = update;
       const signed = this.#signed.get(update);
