@@ -29,8 +29,8 @@ export async function buildPackage(folder) {
   const pages = readdirSync(docs, { recursive: true, encoding: 'utf8' })
     .filter((file) => statSync(join(docs, file)).isFile())
     .map((file) => ({ path: join(copy, file), contents: readFileSync(join(docs, file)) }));
-  const forwards = Object.entries(MOVED_PAGES)
-    .map(([file, target]) => ({ path: join(copy, file), contents: forwardingPage(target) }));
+  const forwards = Object.keys(MOVED_PAGES)
+    .map((file) => ({ path: join(copy, file), contents: forwardingPage(file) }));
   writeFolder(copy, [...pages, ...forwards]);
 }
 

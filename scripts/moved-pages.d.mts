@@ -1,3 +1,3 @@
 export const MOVED_PAGES: Readonly<Record<string, string>>;
-export function forwardingPage(target: string): string;
-export function redirectingPage(target: string): string;
+export function forwardingPage(path: string): string;
+export function redirectingPage(path: string): string;

@@ -1,6 +1,7 @@
 // Released programs, and the copies that people have made of the starter and of `deploy`, name pages
 // of the manual by paths that they no longer have. The packages and the site lead from each such
 // path to its subject, so that the folder `docs` itself needs no forwarding pages.
+import { posix } from 'node:path';
 
 /**
  * Both paths are relative to `docs`.
@@ -27,6 +28,7 @@ export const MOVED_PAGES = {
   'production-checklist.md': 'operate/production-checklist.md',
   'quick-start.md': 'start/quick-start.md',
   'recovery.md': 'previews/recovery.md',
+  'reference/client.md': 'reference/live-queries.md#watch-the-rows-that-change',
   'secrets.md': 'operate/secrets.md',
   'server.md': 'operate/server.md',
   'starter.md': 'start/starter.md',
@@ -34,18 +36,22 @@ export const MOVED_PAGES = {
   'upgrades.md': 'build/upgrades.md',
 };
 
+/** @param {string} path An old path. */
+const linkFrom = (path) => posix.relative(posix.dirname(path), MOVED_PAGES[path]);
+
 /**
  * The text of the page that a package has at an old path.
- * @param {string} target
+ * @param {string} path
  */
-export const forwardingPage = (target) => `# This page has moved\n\nIt is now at [${target}](${target}).\n`;
+export const forwardingPage = (path) =>
+  `# This page has moved\n\nIt is now at [${MOVED_PAGES[path]}](${linkFrom(path)}).\n`;
 
 /**
  * The same for the site. The script keeps the anchor, which a refresh would drop.
- * @param {string} target
+ * @param {string} path
  */
-export function redirectingPage(target) {
-  const [page, anchor] = target.replace('.md', '.html').split('#');
+export function redirectingPage(path) {
+  const [page, anchor] = linkFrom(path).replace('.md', '.html').split('#');
   const hash = anchor === undefined ? '' : `#${anchor}`;
   return `<!doctype html>
 <meta charset="utf-8">

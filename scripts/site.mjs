@@ -51,9 +51,9 @@ async function copyPages() {
 }
 
 function writeRedirects() {
-  mkdirSync(join(pages, 'public'), { recursive: true });
-  for (const [path, target] of Object.entries(MOVED_PAGES)) {
-    writeFileSync(join(pages, 'public', path.replace(/\.md$/, '.html')), redirectingPage(target));
+  for (const path of Object.keys(MOVED_PAGES)) {
+    mkdirSync(join(pages, 'public', posix.dirname(path)), { recursive: true });
+    writeFileSync(join(pages, 'public', path.replace(/\.md$/, '.html')), redirectingPage(path));
   }
 }
 

@@ -32,7 +32,7 @@ const TOPICS: Readonly<Record<string, readonly [purpose: string, guide: string]>
   '@oxbow/sdk/backend': ['Run jobs, locks, the change feed and reports in a backend', 'backend/backends.md'],
   '@oxbow/sdk/mirror': ['Sync the tables of your own PostgreSQL database', 'backend/mirror.md'],
   '@oxbow/sdk/files': ['Attach photos, PDFs and videos to rows', 'features/files.md'],
-  '@oxbow/sdk/watch': ['Find out which rows have changed', 'reference/client.md'],
+  '@oxbow/sdk/watch': ['Find out which rows have changed', 'reference/live-queries.md'],
   '@oxbow/sdk/search': ['Rank the results of a full-text search', 'features/search.md'],
   '@oxbow/sdk/forms': ['Build forms that lose no typing, and list refused changes', 'build/forms.md'],
   '@oxbow/sdk/forms/react': ['Use those forms and lists in a React component', 'build/forms.md'],

@@ -6,8 +6,8 @@ import { fileURLToPath } from 'node:url';
 const root = fileURLToPath(new URL('../../', import.meta.url));
 
 const PAGES = [
-  'build/app', 'examples/several-files', 'build/live-queries', 'reference/client', 'features/lists', 'build/conflicts',
-  'build/rights', 'build/replica', 'build/sign-in', 'features/providers',
+  'build/app', 'examples/several-files', 'build/live-queries', 'reference/live-queries', 'features/lists',
+  'build/conflicts', 'build/rights', 'build/replica', 'build/sign-in', 'features/providers',
   ...['offline-reload', 'web-worker', 'crud', 'audit-log', 'encrypted-fields'].map((name) => `examples/${name}`),
 ];
 

@@ -58,6 +58,8 @@ const QUESTIONS = [
   ['CORS error', 'operate/server'],
   ['remove a column', 'build/upgrades'],
   ['store-in-use', 'errors'],
+  ['WebSocket message size', 'reference/connections'],
+  ['multi-entry index', 'reference/live-queries'],
 ] as const;
 
 beforeAll(async () => {
@@ -139,6 +141,12 @@ describe.skipIf(chromium === undefined)('in a browser', () => {
     await page.goto(`${origin}/presence.html#share-a-large-selection`);
     await page.waitForURL(`${origin}/features/presence.html#share-a-large-selection`);
     await page.getByRole('heading', { name: 'Share a large selection' }).waitFor();
+  });
+
+  test('an old path in a folder leads to the section that has its subject', async () => {
+    await page.goto(`${origin}/reference/client.html`);
+    await page.waitForURL(`${origin}/reference/live-queries.html#watch-the-rows-that-change`);
+    await page.getByRole('heading', { name: 'Watch the rows that change' }).waitFor();
   });
 
   test('the site has raised no error, and has asked no other host', () => {
