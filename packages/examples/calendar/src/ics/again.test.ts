@@ -45,15 +45,34 @@ const again = (
     between: (from, to) => there.filter(({ start, end }) => start < to && end > from),
   }, { whole: isWhole ? window : undefined, calledOff });
 
+const UNCHANGED = { fresh: [], moves: [], edits: [], gone: [], differing: [] };
 const since = [`LAST-MODIFIED:${utc(day + HOUR)}`];
 
 describe('importing a file again', () => {
   it('does not touch bookings that were moved here or belong to somebody else', () => {
     const there = imported(plan({ start: day }));
     const moved = there.map((each) => ({ ...each, start: day + HOUR, end: day + 2 * HOUR }));
-    expect(again(moved, plan({ start: day }))).toEqual({ fresh: [], moves: [], edits: [], gone: [], known: 1 });
+    expect(again(moved, plan({ start: day })))
+      .toMatchObject({ ...UNCHANGED, known: 0, differing: [{ booking: moved[0], inFile: { start: day } }] });
     const others = there.map((each) => ({ ...each, by: 'grace' }));
     expect(again(others, plan({ start: day + HOUR, more: since })).moves).toEqual([]);
+  });
+
+  it('names a colleague’s booking that the file has moved, dropped or cancelled', () => {
+    const daily = ['RRULE:FREQ=DAILY;COUNT=2'];
+    const hers = imported(plan({ start: day, more: daily })).map((each) => ({ ...each, by: 'grace' }));
+    expect(again(hers, plan({ start: day, more: daily }))).toEqual({ ...UNCHANGED, known: 2 });
+
+    const inGreen = again(hers, plan({ start: day, more: [...daily, ...since, 'LOCATION:Green'] }));
+    const moved = hers.map((booking) => ({ booking, inFile: { room: 'green' } }));
+    expect(inGreen).toMatchObject({ ...UNCHANGED, known: 0, differing: moved });
+
+    const shorter = again(hers, plan({ start: day, more: ['RRULE:FREQ=DAILY;COUNT=1', ...since] }));
+    expect(shorter).toEqual({ ...UNCHANGED, known: 1, differing: [{ booking: hers[1], inFile: undefined }] });
+
+    const { calledOff } = file({ start: day, more: [...daily, 'STATUS:CANCELLED'] });
+    const cancelled = hers.map((booking) => ({ booking, inFile: undefined }));
+    expect(again(hers, [], true, calledOff)).toEqual({ ...UNCHANGED, known: 0, differing: cancelled });
   });
 
   it('moves the booking of an event that has moved in the file, and books nothing twice', () => {
@@ -103,7 +122,7 @@ describe('importing a file again', () => {
   it('finds bookings that an earlier version imported under ids that contained the time', () => {
     const there = imported(plan({ start: day, hours: 48 }));
     const before = there.map((each, index) => ({ ...each, id: plan({ start: day, hours: 48 })[index]?.formerId ?? '' }));
-    expect(again(before, plan({ start: day, hours: 48 }))).toEqual({ fresh: [], moves: [], edits: [], gone: [], known: 2 });
+    expect(again(before, plan({ start: day, hours: 48 }))).toEqual({ ...UNCHANGED, known: 2 });
   });
 
   it('moves a series whose day of the week has changed', () => {
@@ -118,7 +137,7 @@ describe('importing a file again', () => {
     const there = imported(plan({ start: day, more: ['RRULE:FREQ=DAILY;COUNT=4'] }));
     const left = `EXDATE:${utc(day + 48 * HOUR)}`;
     const next = plan({ start: day, more: ['RRULE:FREQ=DAILY;COUNT=4', left, ...since] });
-    expect(again(there, next)).toEqual({ fresh: [], moves: [], edits: [], gone: [there[2]?.id], known: 3 });
+    expect(again(there, next)).toEqual({ ...UNCHANGED, gone: [there[2]?.id], known: 3 });
     expect(again(there, next, false).gone).toEqual([]);
     expect(again(there, plan({ start: day, more: ['RRULE:FREQ=DAILY;COUNT=4', left] })).gone).toEqual([]);
     expect(again(there.map((each) => ({ ...each, by: 'grace' })), next).gone).toEqual([]);
@@ -166,7 +185,7 @@ describe('importing a file again', () => {
       const followed = first.map((each) => ({ ...each, ...moves[0] }));
       expect(again(followed, next).moves).toEqual([]);
       const movedHere = followed.map((each) => ({ ...each, start: day + 5 * HOUR, end: day + 6 * HOUR }));
-      expect(again(movedHere, next)).toEqual({ fresh: [], moves: [], edits: [], gone: [], known: 1 });
+      expect(again(movedHere, next)).toMatchObject({ ...UNCHANGED, differing: [{ booking: movedHere[0] }] });
     }
     const newer = imported(plan({ start: day + HOUR, more: since }));
     expect(again(newer, plan({ start: day, more: [`LAST-MODIFIED:${utc(day)}`] })).moves).toEqual([]);

@@ -4,10 +4,11 @@
  *
  * If the file has changed an event since then, the booking follows the change. If the file has
  * dropped a date of a series, its booking is cancelled. What somebody has changed in this calendar
- * stays, as long as the file still says the same as before.
+ * stays, as long as the file still says the same as before. A file never changes a colleague's
+ * booking. The user is told of each booking that stays although the file disagrees with it.
  */
 import {
-  isSameSlot, WordsInFile, type Booking, type BookInput, type EditInput, type Relocation,
+  isSameSlot, WordsInFile, type Booking, type BookInput, type EditInput, type Relocation, type Slot,
 } from '../shapes.js';
 import type { Planned } from './plan.js';
 import { PRIVATE_TITLE } from './private.js';
@@ -32,8 +33,16 @@ export interface Todo {
   readonly edits: readonly EditInput[];
   /** The ids of the bookings to cancel. */
   readonly gone: readonly string[];
-  /** How many events of the file are booked already and stay as they are. */
+  /** How many events of the file are booked already, at the time and in the room that it says. */
   readonly known: number;
+  readonly differing: readonly Difference[];
+}
+
+/** A booking that stays as it is, although the file has it in another place or no longer at all. */
+export interface Difference {
+  readonly booking: Booking;
+  /** Undefined if the file has cancelled or dropped the event. */
+  readonly inFile: Slot | undefined;
 }
 
 /** What the file says besides the bookings that it contains. */
@@ -56,6 +65,7 @@ export function todoOf(
   const unmet: Planned[] = [];
   const moves: Relocation[] = [];
   const edits: EditInput[] = [];
+  const elsewhere: Difference[] = [];
   for (const planned of plan) {
     const standing = known.get(planned);
     const before = standing ?? retimed(planned, there, taken);
@@ -64,21 +74,31 @@ export function todoOf(
       continue;
     }
     taken.add(before.id);
-    if (hasMoved(planned, before)) moves.push(...moveOf(planned, before));
+    const [move] = moveOf(planned, before);
+    if (move !== undefined && hasMoved(planned, before)) moves.push(move);
+    else if (move !== undefined) elsewhere.push({ booking: before, inFile: move });
     edits.push(...editOf(planned, before));
   }
-  const gone = whole === undefined ? [] : goneOf(plan, there.between(whole.from, whole.to), taken);
+  const user = (plan[0] ?? calledOff[0])?.booking.by;
+  const isOwn = ({ by }: Booking): boolean => by === user;
+  const dropped = whole ? goneOf(plan, there.between(whole.from, whole.to), taken) : [];
+  const gone = dropped.filter(isOwn);
   const fresh: BookInput[] = [];
   for (const planned of unmet) {
     const at = gone.findIndex((each) => isOfWeek(planned.booking, each));
     if (at < 0) fresh.push(planned.booking);
     else for (const before of gone.splice(at, 1)) moves.push(...moveOf(planned, before));
   }
-  const off = new Set([...gone, ...offOf(calledOff, there, taken)].map(({ id }) => id));
-  const changed = new Set([...moves, ...edits].map(({ id }) => id));
+  const cancelled = offOf(calledOff, there, taken);
+  const off = new Set([...gone, ...cancelled.filter(isOwn)].map(({ id }) => id));
+  const ofOthers = new Map([...dropped, ...cancelled].filter((booking) => !isOwn(booking))
+    .map((booking) => [booking.id, { booking, inFile: undefined }]));
+  const changed = new Set([...moves, ...edits, ...elsewhere.map(({ booking }) => booking)]
+    .map(({ id }) => id));
   return {
     fresh, moves: inOrder(moves, there), edits, gone: [...off],
     known: plan.length - fresh.length - changed.size,
+    differing: [...elsewhere, ...ofOthers.values()],
   };
 }
 
@@ -133,8 +153,8 @@ const changeOf = ({ inFile, changedAt, createdAt }: Booking): number =>
   inFile?.changedAt ?? changedAt ?? createdAt;
 
 /**
- * The bookings to cancel: the file has their series, changed later than the booking, but no longer
- * their date.
+ * The bookings that the file has dropped: it has their series, changed later than the booking, but
+ * no longer their date.
  *
  * A file that this calendar has exported lists all bookings of that moment. It does not say when a
  * missing one was cancelled, so the time of the export counts as the time of the change.
@@ -142,19 +162,18 @@ const changeOf = ({ inFile, changedAt, createdAt }: Booking): number =>
 function goneOf(
   plan: readonly Planned[], standing: readonly Booking[], taken: ReadonlySet<string>,
 ): Booking[] {
-  const changes = new Map<string, number>();
-  for (const { booking: { seriesId, by }, inFile, writtenAt } of plan) {
-    const series = `${seriesId} ${by}`;
+  const changes = new Map<string | undefined, number>();
+  for (const { booking: { seriesId }, inFile, writtenAt } of plan) {
     const changedAt = writtenAt ?? inFile.changedAt ?? 0;
-    changes.set(series, Math.max(changedAt, changes.get(series) ?? 0));
+    changes.set(seriesId, Math.max(changedAt, changes.get(seriesId) ?? 0));
   }
   return standing.filter((each) => each.seriesId !== undefined && !taken.has(each.id)
-    && (changes.get(`${each.seriesId} ${each.by}`) ?? 0) > changeOf(each));
+    && (changes.get(each.seriesId) ?? 0) > changeOf(each));
 }
 
 /**
- * The user's own bookings that the file marks as cancelled, unless the file is older than the one
- * that was imported before.
+ * The bookings that the file marks as cancelled, unless the file is older than the one that was
+ * imported before.
  */
 function offOf(
   calledOff: readonly Planned[], there: There, taken: ReadonlySet<string>,
@@ -163,7 +182,7 @@ function offOf(
     const { booking, formerId, inFile: { changedAt } } = planned;
     const standing =
       there.find(booking.id) ?? firstDate(planned, there) ?? there.find(formerId);
-    if (standing?.by !== booking.by || taken.has(standing.id)) return [];
+    if (standing === undefined || taken.has(standing.id)) return [];
     const isOlder = changedAt !== undefined && changedAt < (standing.inFile?.changedAt ?? 0);
     return isOlder ? [] : [standing];
   });

@@ -4,22 +4,37 @@
  */
 import type { Room } from '../shapes.js';
 import { todoOf, type There, type Todo } from './again.js';
-import { planBookings } from './plan.js';
-import type { ReadResult } from './read.js';
+import { matchOf } from './location.js';
+import { planBookings, type PlanOptions } from './plan.js';
+import type { CalendarEvent, ReadResult } from './read.js';
 import type { Window } from './recurrence.js';
 
-export interface ImportOptions {
-  readonly rooms: readonly Room[];
-  /**
-   * The room for events whose place is not one of our rooms. If it is undefined, such events are
-   * not booked.
-   */
-  readonly fallbackRoom: string | undefined;
-  readonly by: string;
-  readonly localZone: string;
+export interface ImportOptions extends PlanOptions {
   readonly there: There;
   /** In this time, we know all dates on which the file's events repeat (see `FileFacts`). */
   readonly whole: Window | undefined;
+}
+
+/** A location that doesn't name one room for certain. */
+export interface RoomQuestion {
+  readonly location: string;
+  readonly rooms: readonly Room[];
+  readonly events: readonly CalendarEvent[];
+}
+
+export function roomQuestionsOf(
+  events: readonly CalendarEvent[], rooms: readonly Room[],
+): RoomQuestion[] {
+  const byLocation = new Map<string, CalendarEvent[]>();
+  for (const event of events) {
+    const same = byLocation.get(event.location);
+    if (same === undefined) byLocation.set(event.location, [event]);
+    else same.push(event);
+  }
+  return [...byLocation].flatMap(([location, same]) => {
+    const match = matchOf(location, rooms);
+    return match.kind === 'unsure' ? { location, rooms: match.rooms, events: same } : [];
+  });
 }
 
 export interface Importing {
@@ -39,7 +54,9 @@ export function importingOf(
   const placing = { ...options, fallbackRoom: fallbackRoom ?? rooms[0]?.id };
   const plan = planBookings(events, placing);
   const todo = todoOf(plan, there, { whole, calledOff: planBookings(calledOff, placing) });
-  const fresh = todo.fresh.filter(({ inFile }) => (fallbackRoom ?? inFile?.room) !== undefined);
+  const unsure = new Set(plan.filter(({ isUnsure }) => isUnsure).map(({ booking }) => booking.id));
+  const fresh = todo.fresh.filter(({ id, inFile }) =>
+    !unsure.has(id) && (fallbackRoom ?? inFile?.room) !== undefined);
   const roomless = todo.fresh.length - fresh.length;
   return { todo: { ...todo, fresh }, count: plan.length - roomless, roomless };
 }

@@ -6,6 +6,7 @@
 import {
   bookable, LENGTH_MAX_MS, LENGTH_MIN_MS, type BookInput, type InFile, type Room,
 } from '../shapes.js';
+import { matchOf, type Match } from './location.js';
 import { nameOfEvent } from './private.js';
 import type { CalendarEvent } from './read.js';
 import { idOfUid, seriesOfUid } from './uid.js';
@@ -18,6 +19,8 @@ export interface PlanOptions {
    * left out. Holidays and birthdays without a room are always left out.
    */
   readonly fallbackRoom: string | undefined;
+  /** The user's answers for the locations that don't name one room for certain. */
+  readonly chosenRooms?: ReadonlyMap<string, string>;
   readonly by: string;
   readonly localZone: string;
 }
@@ -78,31 +81,27 @@ export function days(
 const cut = (text: string, unitsMax: number): string =>
   text.slice(0, unitsMax).replace(/[\uD800-\uDBFF]$/, '');
 
-/**
- * For comparing names. Pasted text may contain unusual blanks, so each blank becomes an ordinary
- * space.
- */
-const plain = (text: string): string => text.trim().replace(/\s/g, ' ').toLowerCase();
-const same = (a: string, b: string): boolean => plain(a) === plain(b);
-
-/**
- * Finds the room that a location names. The location may say more than the name: "Harbour;
- * Microsoft Teams Meeting", "HQ-2-Harbour (6) [Screen]".
- */
-function roomOf(location: string, rooms: readonly Room[]): string | undefined {
-  return [location, ...location.split(/[-,;|(\n]/)]
-    .map((part) => rooms.find((room) => same(room.name, part)))
-    .find((room) => room !== undefined)?.id;
+/** The room that a location names, or that the user has chosen for it. */
+function placeOf(location: string, { rooms, chosenRooms }: PlanOptions): Match {
+  const match = matchOf(location, rooms);
+  if (match.kind !== 'unsure') return match;
+  const room = match.rooms.find(({ id }) => id === chosenRooms?.get(location));
+  return room === undefined ? match : { kind: 'sure', room };
 }
 
 /** True for a holiday or another event that needs no room and names none of our rooms. */
 export const isLeftOut = ({ isNote, location }: CalendarEvent, rooms: readonly Room[]): boolean =>
-  isNote && roomOf(location, rooms) === undefined;
+  isNote && matchOf(location, rooms).kind === 'none';
 
 /** A booking as the file describes it. The calendar may have it already. */
 export interface Planned {
   readonly booking: BookInput;
   readonly inFile: InFile;
+  /**
+   * True until the user has said which room the location means. The event can update a booking that
+   * exists, but must not be booked, because the room in `booking` is only a placeholder.
+   */
+  readonly isUnsure: boolean;
   /** The id that earlier versions of this calendar gave to the booking. It contained the time. */
   readonly formerId: string;
   /**
@@ -142,8 +141,11 @@ function idsOf(event: CalendarEvent, start: number, part: number) {
 export function planBookings(events: readonly CalendarEvent[], options: PlanOptions): Planned[] {
   const planned = events.flatMap((event) => {
     const parts = days(event.start, event.end, options.localZone);
-    const named = roomOf(event.location, options.rooms);
-    const room = named ?? (event.isNote ? undefined : options.fallbackRoom);
+    const place = placeOf(event.location, options);
+    const named = place.kind === 'sure' ? place.room.id : undefined;
+    const isUnsure = place.kind === 'unsure';
+    const fallback = event.isNote ? undefined : options.fallbackRoom;
+    const room = named ?? (isUnsure ? place.rooms[0]?.id : fallback);
     if (room === undefined) return [];
     const shared = event.series ?? (parts.length > 1 ? nameOfEvent(event) : undefined);
     return parts.map(({ start, end }, part): Planned => {
@@ -167,7 +169,7 @@ export function planBookings(events: readonly CalendarEvent[], options: PlanOpti
         ...(shared === undefined ? {} : { seriesId: seriesOfUid(shared) ?? `ics-${digest(shared)}` }),
         inFile,
       };
-      return { booking, inFile, ...otherIds, writtenAt: event.writtenAt };
+      return { booking, inFile, isUnsure, ...otherIds, writtenAt: event.writtenAt };
     });
   });
   return [...new Map(planned.map((each) => [each.booking.id, each])).values()];

@@ -102,7 +102,7 @@ it('a series is recognised even if another calendar has removed the property tha
   for (const by of ['ada', 'grace']) {
     const there = series('week', '05-04T08:00').map((each) => ({ ...each, by }));
     const todo = importing(written(there).replace(/X-OXBOW-IDS.*\r\n/g, ''), there);
-    expect(todo).toEqual({ fresh: [], moves: [], edits: [], gone: [], known: 5 });
+    expect(todo).toEqual({ fresh: [], moves: [], edits: [], gone: [], known: 5, differing: [] });
   }
 });
 
@@ -111,7 +111,7 @@ it('a series is recognised after its first date was moved behind the other dates
   if (first === undefined) throw new Error('too few');
   const there = [...others, later(first, 36 * DAY)];
   const text = written(there).replace(/X-OXBOW-IDS.*\r\n/g, 'LAST-MODIFIED:20260501T000000Z\r\n');
-  expect(importing(text, there)).toEqual({ fresh: [], moves: [], edits: [], gone: [], known: 5 });
+  expect(importing(text, there)).toEqual({ fresh: [], moves: [], edits: [], gone: [], known: 5, differing: [] });
 });
 
 it('a series keeps its rule if one date was moved far away, even by centuries', () => {
@@ -143,7 +143,7 @@ it('two calendars that import each other’s files follow the latest change, and
   expect([moves.length, edits.length]).toEqual([5, 5]);
   const followed = changed(here, 'Daily', 5 * HOUR)
     .map((each, index) => ({ ...each, ...moves[index] }));
-  const nothing = { fresh: [], moves: [], edits: [], gone: [], known: 5 };
-  expect(importing(first, followed)).toEqual(nothing);
-  expect(importing(second, changed(daily, 'Retro', 7 * HOUR))).toEqual(nothing);
+  const nothing = { fresh: [], moves: [], edits: [], gone: [], known: 0, differing: { length: 5 } };
+  expect(importing(first, followed)).toMatchObject(nothing);
+  expect(importing(second, changed(daily, 'Retro', 7 * HOUR))).toMatchObject(nothing);
 });

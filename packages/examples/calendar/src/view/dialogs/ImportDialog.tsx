@@ -5,7 +5,7 @@
  */
 import { useEffect, useMemo, useRef, useState } from 'react';
 import type { There, Todo } from '../../ics/again.js';
-import { importingOf, type Importing } from '../../ics/importing.js';
+import { importingOf, roomQuestionsOf, type Importing } from '../../ics/importing.js';
 import { isLeftOut } from '../../ics/plan.js';
 import type { Problem } from '../../ics/lines.js';
 import { PRIVATE_TITLE } from '../../ics/private.js';
@@ -13,9 +13,11 @@ import type { ReadResult } from '../../ics/read.js';
 import type { Booking, BookInput, EditInput, Relocation, Room } from '../../shapes.js';
 import { plural } from '../../time/clock.js';
 import { Dialog } from '../basics/Dialog.js';
+import { Differences } from './Differences.js';
 import { openImportFile, type ImportFile } from './import-file.js';
 import { useClock } from '../basics/useClock.js';
 import { useDecider } from '../basics/useDecider.js';
+import { RoomQuestions } from './RoomQuestions.js';
 import { ZoneQuestions } from './ZoneQuestions.js';
 
 export interface ImportDialogProps {
@@ -23,6 +25,7 @@ export interface ImportDialogProps {
   readonly me: string;
   readonly now: number;
   readonly there: There;
+  nameOf(user: string): string;
   /**
    * Called when the import starts. The returned function ends it. The user can undo all changes in
    * between as one step.
@@ -50,6 +53,7 @@ interface Done {
   readonly cancelled: number;
   readonly refused: number;
   readonly known: number;
+  readonly differing: Todo['differing'];
 }
 
 const CHUNK = 40;
@@ -68,11 +72,11 @@ const stepsIn = ({ fresh, moves, edits, gone }: Todo): number =>
  * responding while it imports thousands of events.
  */
 async function carryOut(
-  { fresh, moves, edits, gone, known }: Todo,
+  { fresh, moves, edits, gone, known, differing }: Todo,
   props: ImportDialogProps,
   { onProgress, isStopped }: Progress,
 ): Promise<Done> {
-  const done = { booked: 0, moved: 0, edited: 0, cancelled: 0, refused: 0, known };
+  const done = { booked: 0, moved: 0, edited: 0, cancelled: 0, refused: 0, known, differing };
   // Edit before moving: a move also stores which title and notes the file has. If the import were
   // stopped between the two, the next import would take the new text for an old one. Cancelling and
   // moving come before booking, because they free rooms.
@@ -115,10 +119,17 @@ function ProblemList({ heading, problems, testId }: ProblemListProps) {
   );
 }
 
-function Problems({ result }: { readonly result: ReadResult }) {
+interface ProblemsProps {
+  readonly result: ReadResult;
+  /** True if the dialog has already named something that the user has to check. */
+  readonly hasDoubts: boolean;
+}
+
+function Problems({ result, hasDoubts }: ProblemsProps) {
   const unread = result.problems.filter(({ isChoice }) => isChoice !== true);
   const choices = result.problems.filter(({ isChoice }) => isChoice);
-  if (result.problems.length === 0) return <p className="hint is-free">No problems were found in this file.</p>;
+  if (result.problems.length === 0 && !hasDoubts)
+    return <p className="hint is-free">No problems were found in this file.</p>;
   return (
     <>
       <ProblemList
@@ -389,12 +400,16 @@ function Foot({ done, isStarted, isReady, label, onUndo, onClose }: FootProps) {
 }
 
 export function ImportDialog(props: ImportDialogProps) {
-  const { rooms, me, now, warning, there, onClose } = props;
+  const { rooms, me, now, warning, there, nameOf, onClose } = props;
   const clock = useClock();
   // At first no room is chosen for events without a place. Such an event may be private, and in a
   // room everybody would see it.
   const [room, setRoom] = useState('');
   const { file, failure, choose, answer } = useImportFile(now);
+  const questions = useMemo(() => roomQuestionsOf(file?.result.events ?? [], rooms), [file, rooms]);
+  const [chosenRooms, setChosenRooms] = useState<ReadonlyMap<string, string>>(new Map());
+  const chooseRoom = (location: string, id: string): void =>
+    setChosenRooms(new Map(chosenRooms).set(location, id));
   const [progress, setProgress] = useState<number>();
   const [steps, setSteps] = useState(0);
   const [done, setDone] = useState<Done>();
@@ -405,10 +420,14 @@ export function ImportDialog(props: ImportDialogProps) {
   }, []);
   const planned = (): Importing | undefined =>
     file && importingOf(file.result, {
-      rooms, there, whole: file.whole, fallbackRoom: room || undefined,
+      rooms, there, whole: file.whole, fallbackRoom: room || undefined, chosenRooms,
       by: me, localZone: clock.zone,
     });
-  const { count = 0, roomless = 0, todo } = useMemo(planned, [file, room, rooms, me, clock]) ?? {};
+  const { count = 0, roomless = 0, todo } =
+    useMemo(planned, [file, room, chosenRooms, rooms, me, clock]) ?? {};
+  const differing = (done ?? todo)?.differing ?? [];
+  const hasDoubts =
+    differing.length > 0 || questions.some(({ location }) => !chosenRooms.get(location));
   const gone = todo?.gone ?? [];
   const isReady = count + gone.length > 0 && progress === undefined;
   const start = (): void => {
@@ -433,6 +452,7 @@ export function ImportDialog(props: ImportDialogProps) {
       {file !== undefined && done === undefined && (
         <>
           <ZoneQuestions file={file} now={now} onAnswer={answer} />
+          <RoomQuestions questions={questions} answers={chosenRooms} onAnswer={chooseRoom} />
           <Preview result={file.result} {...{ rooms, roomless, now }} />
           <GonePreview bookings={gone.flatMap((id) => there.find(id) ?? [])} now={now} />
           {file.result.calledOff.length > 0 && count + roomless + gone.length === 0 && (
@@ -441,7 +461,8 @@ export function ImportDialog(props: ImportDialogProps) {
         </>
       )}
       {done !== undefined && <DoneReport done={done} warning={warning} />}
-      {file !== undefined && <Problems result={file.result} />}
+      <Differences {...{ differing, rooms, me, now, nameOf }} />
+      {file !== undefined && <Problems result={file.result} hasDoubts={hasDoubts} />}
       {progress !== undefined && done === undefined && (
         <ImportProgress done={progress} all={steps} />
       )}

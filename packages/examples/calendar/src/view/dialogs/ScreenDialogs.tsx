@@ -178,6 +178,7 @@ function Import({ session, now, open, undo }: ScreenDialogsProps) {
       rooms={useRooms(session)}
       me={session.me}
       now={now}
+      nameOf={session.nameOf}
       warning={useSync(session).warning}
       onClose={() => open(undefined)}
       onStart={(fileName) => session.steps.begin({ words: `${quoted(fileName)} imported` })}
