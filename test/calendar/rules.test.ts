@@ -251,6 +251,33 @@ it('a series on the last Friday is extended from its end, with its guests and it
   expect(extensionOf(ann, first, { every: 'week', times: '', until: '2031-08-29' }, 'UTC')).toContain('after the last date');
 });
 
+describe('the extension of a series', () => {
+  /** Ben declines these of the five dates. Returns who takes part in a sixth that copies the first. */
+  async function peopleAfter(declined: readonly string[], isInvitedAgain = false) {
+    const { ann, ben } = await newTeam();
+    save(ann, STAND_UP, () => ({ repeat: FIVE_DAYS, invited: [ben.me] }));
+    await settle(ann, ben);
+    for (const id of declined) ben.uninvite(id, [ben.me]);
+    await settle(ben, ann);
+    const first = ann.booking('new')?.booking ?? expect.unreachable();
+    const extension = extensionOf(ann, first, { ...FIVE_DAYS, times: '1' }, 'UTC', isInvitedAgain ? [ben.me] : []);
+    if (typeof extension === 'string') throw new Error(extension);
+    extension.book();
+    await settle(ann, ben);
+    const { by, people = [by] } = ben.series('new', 0)[5] ?? expect.unreachable();
+    return people.map(ann.nameOf);
+  }
+
+  it('invites a guest who has declined only an earlier date', async () => {
+    expect(await peopleAfter(['new'])).toEqual(['Ann', 'Ben']);
+  });
+
+  it('leaves out a guest who has declined the last date, unless the user invites them again', async () => {
+    expect(await peopleAfter(['new-4', 'new-5'])).toEqual(['Ann']);
+    expect(await peopleAfter(['new-4', 'new-5'], true)).toEqual(['Ann', 'Ben']);
+  });
+});
+
 describe('a change that is made offline while a colleague changes the same thing', () => {
   type Change = (person: Session, id: string) => unknown;
   const { room } = slotOn(0, 9);

@@ -9,7 +9,7 @@ import { Clock, plural } from '../../time/clock.js';
 import { Dialog } from '../basics/Dialog.js';
 import { ClockContext, useClock } from '../basics/useClock.js';
 import { useRooms } from '../status/hooks.js';
-import { endOfSeries, extensionOf, guestsOfSeries } from './extending.js';
+import { endOfSeries, extensionOf, guestsOfSeries, leaversOf } from './extending.js';
 import { participants, zoneOf } from './form.js';
 import { RepeatFields, TEN_TIMES } from './RepeatFields.js';
 
@@ -30,12 +30,15 @@ export function ExtendDialog({ session, booking, now, act, onClose }: ExtendDial
     booking.repeats && { ...TEN_TIMES, every: booking.repeats });
   const [problem, setProblem] = useState('');
   const after = endOfSeries(session, booking);
-  const guests = guestsOfSeries(session, booking);
+  const [returning, setReturning] = useState<readonly string[]>([]);
+  const toggle = (guest: string): void => setReturning(
+    returning.includes(guest) ? returning.filter((one) => one !== guest) : [...returning, guest]);
+  const guests = guestsOfSeries(session, booking, returning);
   const room = useRooms(session).find(({ id }) => id === booking.room)?.name;
   const people = participants(session.me, guests);
 
   const submit = (): void => {
-    const extension = extensionOf(session, booking, repeat, zone);
+    const extension = extensionOf(session, booking, repeat, zone, returning);
     if (typeof extension === 'string') return setProblem(extension);
     onClose();
     act(`${quoted(booking.title)} extended by ${plural(extension.count, 'date')}`, extension.book);
@@ -47,6 +50,17 @@ export function ExtendDialog({ session, booking, now, act, onClose }: ExtendDial
         {clock.rangeText(booking)}{clock !== shown && ` (${zone})`}
         {guests.length > 0 && `, with ${listed(guests.map(session.nameOf))}`}.
       </p>
+      {leaversOf(session, booking).map((guest) => (
+        <label key={guest} className="tick">
+          <input
+            type="checkbox"
+            checked={returning.includes(guest)}
+            onChange={() => toggle(guest)}
+            data-testid="invite-again"
+          />
+          Also invite {session.nameOf(guest)}, who has declined the last date
+        </label>
+      ))}
       <ClockContext value={clock}>
         <RepeatFields
           value={repeat && { ...repeat, after }}

@@ -1,6 +1,7 @@
 /**
  * Adds dates to the end of a series. Its dates may have come to differ, so the new ones copy the
- * date from which the user has started: its time, room, words and guests.
+ * date from which the user has started: its time, room, words and guests. The exception is a guest
+ * who has declined the last date, and so may have left the series for good.
  */
 import { newId } from '../../new-id.js';
 import { datesOf, type Repeat } from '../../repeat.js';
@@ -9,19 +10,38 @@ import { bookable, guestsOf, PEOPLE_MAX, SERIES_MAX, type Booking } from '../../
 import { plural } from '../../time/clock.js';
 import { bookDates } from './save-form.js';
 
+const lastDateOf = (session: Session, model: Booking): Booking =>
+  session.series(model.id, model.start).at(-1) ?? model;
+
 /** The start of the series' last date. */
 export const endOfSeries = (session: Session, model: Booking): number =>
-  (session.series(model.id, model.start).at(-1) ?? model).start;
+  lastDateOf(session, model).start;
 
-/** A guest who has declined this one date is invited to the new ones, unless they were removed. */
-export const guestsOfSeries = ({ team }: Session, model: Booking): string[] =>
+/** Everybody who was invited to this date and is still in the team. */
+const askedTo = ({ team }: Session, model: Booking): string[] =>
   [...guestsOf(model), ...model.declined ?? []]
-    .filter((guest) => team.query((tx) => tx.member.get(guest)?.role) !== 'removed')
+    .filter((guest) => team.query((tx) => tx.member.get(guest)?.role) !== 'removed');
+
+/** The guests who have declined the last date, and are invited again only if the user says so. */
+export function leaversOf(session: Session, model: Booking): string[] {
+  const { declined = [] } = lastDateOf(session, model);
+  return askedTo(session, model).filter((guest) => declined.includes(guest));
+}
+
+/** The guests of the new dates. `returning` are the leavers whom the user invites again. */
+export function guestsOfSeries(
+  session: Session, model: Booking, returning: readonly string[],
+): string[] {
+  const leavers = leaversOf(session, model);
+  return askedTo(session, model)
+    .filter((guest) => !leavers.includes(guest) || returning.includes(guest))
     .slice(0, PEOPLE_MAX - 1);
+}
 
 /** `zone` is that of the series. Returns a sentence if there is a problem. */
 export function extensionOf(
   session: Session, model: Booking, repeat: Repeat | undefined, zone: string,
+  returning: readonly string[] = [],
 ): string | { readonly count: number; book(): Outlook } {
   if (repeat === undefined) return 'Choose how the series repeats.';
   const { by, title, notes, room, seriesId = model.id } = model;
@@ -33,6 +53,6 @@ export function extensionOf(
 
   const common = { by, title, zone, seriesId, repeats: repeat.every };
   const bookings = dates.map((slot) => ({ ...common, ...slot, id: newId() }));
-  const guests = guestsOfSeries(session, model);
+  const guests = guestsOfSeries(session, model, returning);
   return { count: dates.length, book: () => bookDates(session, { notes, bookings }, guests) };
 }
