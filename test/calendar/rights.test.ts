@@ -215,6 +215,27 @@ describe('a feed', () => {
     expect([after[1]?.start.toISOString(), after[1]?.location]).toEqual(['2027-03-31T08:00:00.000Z', 'Harbour']);
   });
 
+  it('raises SEQUENCE with each change, also if the clock goes back or the booking is booked again', async () => {
+    const { office, ben } = await officeOfThree();
+    const booking = { ...bookingAt('review', 0, ben.me), ...first };
+    const address = await newFeed(office.origin, ben);
+    async function sequenceAfter(receipt: Receipt): Promise<number> {
+      expect(await verdictOn(receipt)).toBe('applied');
+      const [event] = await eventsAt(address);
+      return Number(event?.sequence);
+    }
+
+    // These are the arguments of a page that knows nothing of revisions.
+    const { mutate } = ben.team;
+    expect(await sequenceAfter(mutate.book(booking))).toBe(0);
+    expect(await sequenceAfter(mutate.move({ id: 'review', ...timesAt(9) }))).toBe(1);
+    const inFile = { ...timesAt(11), changedAt: SATURDAY - HOUR_MS };
+    expect(await sequenceAfter(mutate.move({ id: 'review', ...timesAt(11), inFile }))).toBe(2);
+    expect(await sequenceAfter(mutate.edit({ id: 'review', title: 'Retro' }))).toBe(3);
+    mutate.cancel({ id: 'review' });
+    expect(await sequenceAfter(mutate.book(booking))).toBe(4);
+  });
+
   it('of a room has everybody’s bookings there, and ends when it is revoked', async () => {
     const { office, ann, ben, cleo } = await officeOfThree();
     ann.book({ ...bookingAt('in the kiln', 0, ann.me), ...first });

@@ -18,6 +18,7 @@ const versionOf = (name: string): number => calendar.definitions.get(name)?.vers
 
 class Calendar {
   readonly tables = new Tables(calendar);
+  now = DAY;
   #seq = 0;
 
   run<N extends MutationName<typeof calendar>>(
@@ -26,7 +27,7 @@ class Calendar {
     user = 'ada',
     side: 'client' | 'server' = 'server',
   ): Outcome {
-    const update = { id: { replica, seq: ++this.#seq }, name, version: versionOf(name), args, at: DAY };
+    const update = { id: { replica, seq: ++this.#seq }, name, version: versionOf(name), args, at: this.now };
     const { outcome, effects } = execute(calendar, this.tables, { update, user, side, dev: true });
     this.tables.apply(effects);
     return outcome;
@@ -55,6 +56,25 @@ const wish = (
   slot: ReturnType<typeof at>,
   orElse: BookInput['orElse'] = [],
 ): BookInput => ({ id, ...slot, title: id, by: 'ada', notes: '', orElse });
+
+describe('the revision', () => {
+  it('rises for both bookings if they swap places', () => {
+    team.run('book', wish('a', at(harbour, 10, 11)));
+    team.run('book', wish('b', at(harbour, 11, 12)));
+    team.run('beginMove', { moveId: 'm', ids: ['a', 'b'] });
+    team.run('move', { id: 'a', ...at(harbour, 11, 12), moveId: 'm' });
+    expect(team.bookings().map(({ revision }) => revision)).toEqual([1, 1]);
+  });
+
+  it('of a cancelled booking is deleted by a cancellation that is over 30 days later', () => {
+    for (const [id, day] of [['a', 0], ['b', 29], ['c', 31]] as const) {
+      team.now = DAY + day * 24 * HOUR;
+      team.run('book', wish(id, at(harbour, 10, 11)));
+      team.run('cancel', { id });
+    }
+    expect([...team.tables.rows('formerRevision')].map(([, row]) => row['id'])).toEqual(['b', 'c']);
+  });
+});
 
 describe('booking', () => {
   it('a free room can be booked, and one booking may begin when another ends', () => {

@@ -59,6 +59,7 @@ import type {
 } from './shapes.js';
 import { calendarOf } from './calendar-of.js';
 import { forgetDecline, forgetNews, tellOfDecline, tellOfEnd, tellOfMove } from './news.js';
+import { keepRevision, nextRevision, resumeRevision } from './revisions.js';
 import { access } from './rights.js';
 import { PARTS, partsIn, unseenHand, type Seeing } from './seen.js';
 import { isSameName } from './starter.js';
@@ -269,7 +270,7 @@ const rejectWithReason = (tx: Lookup, booking: Slot & Meeting) =>
   refuseId(tx, booking.id) ?? refuse(tx, booking);
 
 function put(tx: Tx<typeof tables>, booking: Omit<Booking, 'createdAt'>): void {
-  tx.booking.insert({ ...booking, createdAt: tx.now });
+  tx.booking.insert({ ...booking, ...resumeRevision(tx, booking.id), createdAt: tx.now });
   engage(tx, booking);
   if (tx.cancelled.has(booking.id)) tx.cancelled.delete(booking.id);
   if (tx.formerAgenda.has(booking.id)) tx.formerAgenda.delete(booking.id);
@@ -302,6 +303,7 @@ function cancel(tx: Tx<typeof tables>, id: string): void {
   const was = tx.booking.get(id);
   if (was === undefined) return;
   tx.booking.delete(id);
+  keepRevision(tx, was);
   for (const space of calendarsOf(was)) tx.in(space).engagement.delete(id);
   tellOfEnd(tx, was, guestsOf(was), 'cancelled');
   forgetMove(tx, id);
@@ -499,12 +501,12 @@ export const calendar = defineApp({
         if (other !== undefined) {
           noteMove(tx, other, was);
           const { room, start, end } = was;
-          tx.booking.update(other.id, { room, start, end, changedAt });
+          tx.booking.update(other.id, { room, start, end, changedAt, ...nextRevision(other) });
         }
         noteMove(tx, was, { ...was, ...to });
         const hands = Object.fromEntries(partsIn(to).map((part) => [part, tx.user]));
         const changedBy = { ...was.changedBy, ...hands, place: tx.user };
-        tx.booking.update(id, { ...to, moveId, changedAt, changedBy });
+        tx.booking.update(id, { ...to, moveId, changedAt, changedBy, ...nextRevision(was) });
         engage(tx, { ...was, ...to });
         tellOfMove(tx, was, { ...was, ...to });
       },
@@ -545,16 +547,17 @@ export const calendar = defineApp({
       },
       apply: (tx, { id, expected: _, inFile, people: __, seen: ___, ...patch }) => {
         const was = tx.booking.get(id);
+        if (was === undefined) return;
         const by = {
           ...(patch.title === undefined ? {} : { title: tx.user }),
           ...(patch.notes === undefined ? {} : { notes: tx.user }),
         };
-        const changedBy = { ...was?.changedBy, ...by };
-        const told = was?.inFile && inFile ? { inFile: { ...was.inFile, ...inFile } } : {};
+        const changedBy = { ...was.changedBy, ...by };
+        const told = was.inFile && inFile ? { inFile: { ...was.inFile, ...inFile } } : {};
         const changedAt = inFile?.changedAt ?? tx.now;
-        tx.booking.update(id, { ...patch, ...told, changedAt, changedBy });
+        tx.booking.update(id, { ...patch, ...told, changedAt, changedBy, ...nextRevision(was) });
         const { title } = patch;
-        if (was !== undefined && title !== undefined) engage(tx, { ...was, title });
+        if (title !== undefined) engage(tx, { ...was, title });
       },
       merge: (tx, a) => {
         const { id, expected: { title } = {} } = a;

@@ -130,6 +130,8 @@ export const Every =
   z.enum(['day', 'weekday', 'week', 'fortnight', 'month', 'nthWeekday', 'lastWeekday']);
 export type Every = z.infer<typeof Every>;
 
+const Revision = z.int().min(0);
+
 export const BookingRow = z.object({
   id: Id,
   room: Id,
@@ -157,6 +159,8 @@ export const BookingRow = z.object({
   /** Set if the booking was imported from a calendar file. */
   inFile: z.exactOptional(InFile),
   changedBy: z.exactOptional(ChangedBy),
+  /** How often the booking has changed (revisions.ts). A new booking doesn't have it. */
+  revision: z.exactOptional(Revision),
   /** Bookings that were last moved together have the same value. */
   moveId: z.optional(Id),
   /**
@@ -223,6 +227,9 @@ export type Moved = z.infer<typeof MovedRow>;
 /** The agenda of a cancelled booking. It is kept for a while, in case the booking returns. */
 export const FormerAgendaRow = CancelledRow.pick({ id: true, title: true, cancelledAt: true });
 export const AGENDA_KEPT_MS = 30 * 24 * HOUR_MS;
+
+/** The last revision of a cancelled booking, which is kept for the same reason. */
+export const FormerRevisionRow = z.object({ id: Id, revision: Revision, cancelledAt: Time });
 
 export interface Slot {
   readonly room: string;
@@ -379,8 +386,9 @@ export const AddPersonArgs = PersonRow;
 export const SetRoleArgs = MemberRow.pick({ id: true, role: true });
 export const RemoveFeedArgs = FeedRow.pick({ id: true });
 /** Fields of a booking that the mutations set by themselves. They are not among the arguments. */
-const kept =
-  { createdAt: true, changedAt: true, changedBy: true, moveId: true, declined: true } as const;
+const kept = {
+  createdAt: true, changedAt: true, changedBy: true, revision: true, moveId: true, declined: true,
+} as const;
 export const BookArgs = BookingRow.omit(kept)
   .extend(slot)
   .superRefine(checkTimes)

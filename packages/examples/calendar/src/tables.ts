@@ -5,8 +5,8 @@
 import { table } from '@oxbow/sdk';
 import { textTable } from '@oxbow/sdk/text';
 import {
-  BookingRow, CancelledRow, EngagementRow, FeedRow, FormerAgendaRow, MemberRow, MovedRow, NewsRow,
-  PersonRow, RoomRow,
+  BookingRow, CancelledRow, EngagementRow, FeedRow, FormerAgendaRow, FormerRevisionRow, MemberRow,
+  MovedRow, NewsRow, PersonRow, RoomRow,
 } from './shapes.js';
 
 export const tables = {
@@ -27,6 +27,11 @@ export const tables = {
   moved: table({ schema: MovedRow, key: 'id', indexes: { byPerson: ['by', 'movedAt'] } }),
   agenda: textTable(),
   formerAgenda: table({ schema: FormerAgendaRow, key: 'id', indexes: { byAge: ['cancelledAt'] } }),
+  formerRevision: table({
+    schema: FormerRevisionRow,
+    key: 'id',
+    indexes: { byAge: ['cancelledAt'] },
+  }),
 
   // In a personal calendar:
   engagement: table({ schema: EngagementRow, key: 'id', indexes: { byStart: ['start'] } }),

@@ -24,6 +24,8 @@ export interface Exported {
   /** The time zone in which the booking was made. */
   readonly zone?: string;
   readonly seriesId?: string;
+  /** Set in a feed, where it rises with each change of the booking. */
+  readonly sequence?: number;
   /** If set, the other calendar reminds its user this many minutes before the start. */
   readonly reminderMinutes?: number;
 }
@@ -86,6 +88,7 @@ export function eventOf(booking: Exported, { uid, at }: Written): ICAL.Component
     if (ms <= TIME_MAX) event.addPropertyWithValue(name, instant(ms));
   // If two files contain the same event, other calendars take the one with the later DTSTAMP.
   event.addPropertyWithValue('dtstamp', instant(at));
+  if (booking.sequence !== undefined) event.addPropertyWithValue('sequence', booking.sequence);
   event.addPropertyWithValue('summary', clean(booking.title));
   event.addPropertyWithValue('location', clean(booking.location));
   if (booking.notes !== '') event.addPropertyWithValue('description', clean(booking.notes));

@@ -30,6 +30,7 @@ function eventsOf(tx: Rows, owner: string, { room }: Feed, now: number): Exporte
       ...bookable(booking),
       location: tx.room.get(booking.room)?.name ?? '',
       by: tx.person.get(booking.by)?.name ?? booking.by,
+      sequence: booking.revision ?? 0,
       ...(room === undefined && { reminderMinutes: REMINDER_MINUTES }),
     }));
 }
