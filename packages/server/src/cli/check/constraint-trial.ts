@@ -3,11 +3,11 @@
  * space, which may not fit in memory. So their claims are sorted on disk, as an import does it.
  */
 import { inspect } from 'node:util';
-import { exactJson } from '@oxbow/sdk/internal';
 import { keyValue, type AppDefinition } from '@oxbow/sdk/model';
 import type { Row } from '@oxbow/sdk/protocol';
 import { constraintClaims, keyClaim, type Claim } from '../../space/import/claims.js';
-import { Scratch, type Sorter } from '../import/scratch.js';
+import { ClaimSorter } from '../import/claim-sorter.js';
+import { Scratch } from '../import/scratch.js';
 import { countOf, type Finding } from './finding.js';
 import type { StoredRow } from './row-trial.js';
 
@@ -20,7 +20,7 @@ type Breach = Exclude<Claimed, { readonly kind: 'key' }>;
 export class ConstraintTrial {
   readonly #app: AppDefinition;
   readonly #scratch = new Scratch();
-  #sorter: Sorter | undefined;
+  #claims: ClaimSorter<Claimed> | undefined;
 
   constructor(app: AppDefinition) {
     this.#app = app;
@@ -35,34 +35,22 @@ export class ConstraintTrial {
       ...(migrated ? constraintClaims(constraints, migrated, 0) : []),
     ];
     for (const claim of claims) {
-      // The claims about one value follow each other, and the references come last among them.
-      const isReference = claim.kind === 'reference';
-      const index = claim.kind === 'unique' ? claim.index : '';
-      const holding = isReference ? claim.target : table;
-      const subject = JSON.stringify([space, holding, index, claim.value]);
-      this.#sorter ??= this.#scratch.sorter();
-      this.#sorter.add(`${subject}\t${Number(isReference)}\t${JSON.stringify({ space, key, ...claim })}`);
+      this.#claims ??= new ClaimSorter(this.#scratch.sorter());
+      this.#claims.add(space, { space, key, ...claim });
     }
   }
 
   findings(): readonly Finding[] {
     const found = new Map<string, { breach: Breach; count: number; examples: string[] }>();
-    let held: { readonly subject: string; readonly key: string } | undefined;
-    for (const line of this.#sorter?.sorted() ?? []) {
-      const [subject = '', , json = ''] = line.split('\t');
-      // reason: `add` has written it.
-      const claim = exactJson(json) as Claimed;
-      const holder = held?.subject === subject ? held.key : undefined;
-      if (claim.kind !== 'reference' && holder === undefined) held = { subject, key: claim.key };
-      if (claim.kind === 'key' || (claim.kind === 'unique') === (holder === undefined)) continue;
-
+    for (const { claim, holder } of this.#claims?.broken() ?? []) {
+      if (claim.kind === 'key') continue;
       const name = claim.kind === 'unique'
         ? `rows-not-unique:${claim.table}:${claim.index}`
         : `rows-reference-missing:${claim.table}:${claim.field}`;
       const group = found.get(name) ?? { breach: claim, count: 0, examples: [] };
       found.set(name, group);
       group.count += 1;
-      if (group.count <= EXAMPLES_MAX) group.examples.push(this.#exampleOf(claim, holder));
+      if (group.count <= EXAMPLES_MAX) group.examples.push(this.#exampleOf(claim, holder?.key));
     }
     return Array.from(found, ([name, { breach, count, examples }]) => ({
       name, examples,

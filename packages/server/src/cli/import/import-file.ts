@@ -12,8 +12,10 @@ import {
   IMPORT_CHARS_MAX, IMPORT_LINES_MAX,
   type ImportAnswer, type ImportOrder, type ImportProgress, type NumberedLine,
 } from '../../group/tasks/import-task.js';
+import type { Claim } from '../../space/import/claims.js';
 import { askNode, type NodeFlags } from '../asking/ask-node.js';
-import { ClaimList } from './claim-list.js';
+import { mistakesAmong } from './claim-mistakes.js';
+import { ClaimSorter } from './claim-sorter.js';
 import { readExport, type SortedFile, type SpaceInFile } from './export-file.js';
 import { MistakeList } from './mistake-list.js';
 import { Scratch, type ScratchList } from './scratch.js';
@@ -63,13 +65,13 @@ export async function importFile(
     }
     const orders = new Orders(file, flags, give);
 
-    const claims = new ClaimList(scratch);
+    const claims = new ClaimSorter<Claim>(scratch.sorter());
     const checked = scratch.list();
     await forEach(file.spaces, SPACES_AT_ONCE.check, async (space) => {
       const target = await orders.check(space, mistakes, claims);
       if (target !== undefined) checked.add(JSON.stringify(target));
     });
-    for (const mistake of claims.mistakes()) mistakes.add(mistake);
+    for (const mistake of mistakesAmong(claims)) mistakes.add(mistake);
     mistakes.mustBeEmpty();
 
     if (flags.dryRun !== true) await write(checked, orders);
@@ -130,7 +132,7 @@ class Orders {
 
   /** Also checks the lines that an earlier run has written, because their claims count. */
   async check(
-    space: SpaceInFile, mistakes: MistakeList, claims: ClaimList,
+    space: SpaceInFile, mistakes: MistakeList, claims: ClaimSorter<Claim>,
   ): Promise<Target | undefined> {
     let taken = 0;
     try {

@@ -1,7 +1,7 @@
 /**
  * Whether a row has a duplicate, or names a row that doesn't exist, depends on all other rows of
  * its space. But `check` sees only a few lines at a time, and remembers nothing. So it answers with
- * what each row claims, and the command compares the claims (cli/import/claim-list.ts).
+ * what each row claims, and the command compares the claims (cli/import/claim-sorter.ts).
  */
 import { hasValue, sha256, type TableConstraints } from '@oxbow/sdk/internal';
 import { fieldText, keyOfRow, prefixText, type TableShape } from '@oxbow/sdk/model';
