@@ -211,15 +211,15 @@ describe('a refusal', () => {
     await ben.mustList();
   });
 
-  test('is only redundant if two tabs have retried it at once', async () => {
+  test('is gone once two tabs have retried it at once', async () => {
     const { ben, newTab, mustHave, refuse } = await start();
     await refuse([{ count: 1 }, { count: 2 }]);
     const second = await newTab();
     await second.mustList('rejected locked');
     for (const { refusals } of [ben, second]) refusals.get().retry(refusals.get().list);
     await mustHave({ count: 2 });
-    for (const tab of [ben, second]) await tab.mustList('redundant changed');
-    expect(ben.refusals.get().list).toMatchObject([{ canRetry: false, editable: undefined, canDismiss: true }]);
+    for (const tab of [ben, second]) await expect.poll(() => tab.desk.pending(), PATIENT).toEqual([]);
+    for (const tab of [ben, second]) await tab.mustList();
   });
 
   test('is not redundant if it only takes back another refused edit', async () => {

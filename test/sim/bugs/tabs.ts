@@ -111,8 +111,8 @@ const bugs: readonly ListedBug[] = [
       browsers: { undos: 1, freezeEveryMs: 1_500, frozenMs: 4_000, alone: 0 },
     },
     file: `${server}/space/ledger/reissued.ts`,
-    find: 'undone?.find((one) => one.user === user)',
-    put: 'undone?.find((one) => one.user === user && false)',
+    find: 'earlier?.find((one) => one.user === user)',
+    put: 'earlier?.find((one) => one.user === user && false)',
   },
   {
     name: 'tabs-receipt-left-behind',

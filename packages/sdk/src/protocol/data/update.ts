@@ -139,6 +139,11 @@ export interface Needs {
    * undo is rejected, because it may hit the rows of somebody else. Default: `applied`.
    */
   readonly undoneAs?: Outcome | undefined;
+  /**
+   * The ID and the time of the conflict that this update retries with the same arguments. Two tabs
+   * can do that without knowing of each other, so the server lets only one retry take effect.
+   */
+  readonly retries?: (UpdateId & { readonly at: number }) | undefined;
 }
 
 /**

@@ -395,7 +395,7 @@ function readFormerPlace(fields: Fields): FormerPlace {
 }
 
 function readNeeds(value: unknown, path: string): Needs {
-  const { policy, seqs: given, undoes, undoneAs } = fieldsOf(value, path);
+  const { policy, seqs: given, undoes, undoneAs, retries } = fieldsOf(value, path);
   if (policy !== 'reject' && policy !== 'review') throw new BadField(path, explain('has no policy'));
   const found = fieldsOf(given, path);
   const seqs: Record<ReplicaId, number[]> = {};
@@ -407,6 +407,7 @@ function readNeeds(value: unknown, path: string): Needs {
     if (room < 0) throw new BadField(path, explain('names too many updates'));
     seqs[replicaId(replica, path)] = of;
   }
+  if (retries !== undefined) return { policy, seqs, retries: readSeen(retries) };
   if (undoes === undefined) return { policy, seqs };
   const needs: Needs = { policy, seqs, undoes: readId(undoes, path) };
   if (undoneAs === undefined) return needs;

@@ -112,7 +112,7 @@ function recordOf({ id, at, outcome, effects, body }: CommitEntry): ConflictReco
     id, csn: 0, at, name, version, args, askedAt,
     attempt: effects.filter(({ table }) => table[0] !== '.'),
     outcome: { kind: 'rolled-back', was: outcome }, effects: [],
-    obstacles: [], refused: [], undoes: needs?.undoes, firstId,
+    obstacles: [], refused: [], undoes: needs?.undoes, retries: needs?.retries, firstId,
   };
 }
 

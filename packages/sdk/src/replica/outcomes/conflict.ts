@@ -6,7 +6,7 @@
  */
 import { updateKey } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
-import type { Effect, UpdateId, Value } from '../../protocol/index.js';
+import type { Effect, Needs, UpdateId, Value } from '../../protocol/index.js';
 import type { LogEntry } from '../log/log.js';
 import type { FinalOutcome } from '../log/receipt.js';
 
@@ -60,6 +60,8 @@ export interface ConflictRecord {
   readonly refused: readonly UpdateId[];
   /** Set if this update was an undo: the update that it should undo. */
   readonly undoes?: UpdateId | undefined;
+  /** Set if this update was the retry of another conflict. */
+  readonly retries?: Needs['retries'];
   /**
    * Set if the server was restored from a backup and has lost the update: the id that the update
    * had first.
@@ -141,7 +143,7 @@ export function conflictRecord(
   const refused = refusedBelow ?? [];
   return {
     id, csn, at, name, version, args, askedAt, attempt, outcome, effects, obstacles, refused,
-    undoes: needs?.undoes,
+    undoes: needs?.undoes, retries: needs?.retries,
     // With the first id, the server recognizes the update if a tab of an older version retries it.
     ...(changed && { changed, firstId: entry.firstId }),
     // A device keeps only a hash of the rows that a lost commit wrote.

@@ -5,7 +5,9 @@
  */
 import type { AppDefinition, Inverse } from '../../model/index.js';
 import { TRANSACTED_TABLE } from '../../model/rows/outcome-row.js';
-import { OxbowError, type Effect, type ReceivedBase, type UpdateId } from '../../protocol/index.js';
+import {
+  OxbowError, type Effect, type ReceivedBase, type Update, type UpdateId,
+} from '../../protocol/index.js';
 import { Ledger } from '../log/ledger.js';
 import type { LogEntry } from '../log/log.js';
 import { rowsAt } from '../log/overlay.js';
@@ -19,11 +21,14 @@ export type FoundInverse = UndoRecord | NoInverse;
 /** Even a repeat, which runs no mutation, may note what its author had seen. */
 export const isNote = ({ table }: Effect): boolean => table === TRANSACTED_TABLE;
 
+/** An undo or a retry has no effects if another one of the same update came first. */
+export const isFollowUp = ({ needs }: Update): boolean => Boolean(needs?.undoes ?? needs?.retries);
+
 /** Returns undefined if nothing is known about how to undo the update. */
 export function committedInverse<A extends AppDefinition>(
   state: SpaceState<A>, held: LogEntry, settled: RecentEntry,
 ): FoundInverse | undefined {
-  const { firstId, update: { id: heldAs, at, formerly, needs, context: { was, isUnsure } } } = held;
+  const { firstId, update: { id: heldAs, at, formerly, context: { was, isUnsure } } } = held;
   const { runner, layers, kept } = state;
   const { id, csn, outcome } = settled.entry;
   if (!isInvertible(state, held, outcome)) return undefined;
@@ -33,8 +38,7 @@ export function committedInverse<A extends AppDefinition>(
   // After a second restore, even a repeat writes rows of the server.
   const isEmpty = settled.entry.parts === undefined
     && settled.entry.effects.every(was && isUnsure ? ({ table }) => table[0] === '.' : isNote);
-  // An undo has no effects if another undo of the same update came first.
-  if (isEmpty && needs?.undoes && !formerly) return { id, csn, error: undefined };
+  if (isEmpty && isFollowUp(held.update) && !formerly) return { id, csn, error: undefined };
   // The server may have committed the update earlier, under its first id. Then this commit has no
   // effects, and the first commit has them.
   const { entry, before } = (isEmpty && formerly ? kept.find(firstId) : settled) ?? {};

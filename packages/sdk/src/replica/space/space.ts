@@ -46,7 +46,7 @@ import type { SpaceInsides } from './space-insides.js';
 import { checkedEntry, mustHaveRoom, noteFailedRow, noteNeeds, type Call } from './writing.js';
 
 /** Set if this call of a mutation undoes or repeats an update. */
-interface Again extends Pick<Call, 'formerly' | 'lostAt'> {
+interface Again extends Pick<Call, 'formerly' | 'lostAt' | 'retries'> {
   readonly undoes?: Undone | undefined;
 }
 
@@ -154,13 +154,13 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
    * `args-too-large`, `too-many-pending`, `too-many-needed`, `mutate-in-query`, `app-outdated`.
    */
   mutate(name: string, args: Value, now: number, again: Again = {}): Receipt {
-    const { undoes, formerly, lostAt } = again;
+    const { undoes } = again;
     const state = this.#state;
     const { layers } = state;
 
     // Check the call, run it on top of everything known, and add the update to the log. An error
     // leaves everything as it was.
-    const entry = checkedEntry(state, { name, args, now, formerly, lostAt });
+    const entry = checkedEntry(state, { ...again, name, args, now });
     runOnTop(layers, entry, { ready: noteNeeds(layers, entry, undoes), onWrite: this.#onWrite });
     noteFailedRow(entry);
     state.nextSeq += 1;
@@ -330,8 +330,14 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     if (undoes && isSame && isOutdatedUndo(outcome)) return this.undo(undoes, now);
     const formerly = args === undefined ? record.firstId : undefined;
     const at = formerly === undefined ? now : askedAt;
+    // The server recognizes a second retry by `formerly`, `undoes` or `retries`. Until a retry has
+    // taken effect, all further ones name the first conflict.
+    const hasRun = outcome.kind === 'merged' || outcome.kind === 'alternative';
+    const retried = (hasRun ? undefined : record.retries)
+      ?? (formerly ? undefined : { ...id, at: askedAt });
     const receipt = this.mutate(name, again, at, {
       formerly, lostAt: record.at, undoes: undoes && { id: undoes },
+      retries: isSame && !undoes ? retried : undefined,
     });
     this.accept(id);
     return receipt;

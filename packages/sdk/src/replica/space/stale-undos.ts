@@ -16,7 +16,7 @@ import { Ledger } from '../log/ledger.js';
 import { LogEntry } from '../log/log.js';
 import type { RecentEntry } from '../log/recent-log.js';
 import { conflictRecord, type ConflictRecord } from '../outcomes/conflict.js';
-import { isNote, type FoundInverse } from './inverses.js';
+import { isFollowUp, isNote, type FoundInverse } from './inverses.js';
 import type { SpaceState } from './state.js';
 
 type State = SpaceState<AppDefinition>;
@@ -32,9 +32,8 @@ export function staleUndoOf(
   if (undo === undefined) return undefined;
   // The server will reject the undo.
   if (standingWith(held.update.id, entry.outcome, undo.update.needs) !== 'stands') return undefined;
-  // An undo has no effects if another undo of the same update came first.
   const isEmpty = entry.effects.every(isNote);
-  if (isRight(undo, found) || (isEmpty && held.update.needs?.undoes)) return undefined;
+  if (isRight(undo, found) || (isEmpty && isFollowUp(held.update))) return undefined;
   // The undo may also write a row that the update has left alone, because it was deleted already.
   const left = byRow([...entry.effects, ...undo.attempt]);
   if (!entry.parts && !mayBeChanged(state, held, left, entry.csn)) return undefined;

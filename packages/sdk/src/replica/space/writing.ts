@@ -9,7 +9,7 @@ import { copiedUnits } from '../../model/values/copy.js';
 import { encodeUpdate, OxbowError, wholeMs } from '../../protocol/index.js';
 import { withCure } from '../../protocol/data/with-cure.js';
 import { explain } from '../../protocol/data/explain.js';
-import type { Update, UpdateId, Value } from '../../protocol/index.js';
+import type { Needs, Update, UpdateId, Value } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
 import { builtOn, needsOf, type Undone } from './built-on.js';
 import { dated } from '../identity/reissue.js';
@@ -31,11 +31,12 @@ export interface Call {
   readonly formerly?: UpdateId | undefined;
   /** The date of the commit that the server has lost. The call is as old as that commit. */
   readonly lostAt?: number | undefined;
+  readonly retries?: Needs['retries'];
 }
 
 /** Creates the next update. Errors: those of `SpaceReplica.mutate`. */
 export function checkedEntry<A extends AppDefinition>(
-  state: SpaceState<A>, { name, args, now, formerly, lostAt = 0 }: Call,
+  state: SpaceState<A>, { name, args, now, formerly, lostAt = 0, retries }: Call,
 ): LogEntry {
   const { runner } = state;
   runner.mustBeIdle('mutate');
@@ -58,6 +59,7 @@ export function checkedEntry<A extends AppDefinition>(
     const aheadMs = at - update.at;
     if (aheadMs > 0) update = { ...update, at, context: { ...update.context, aheadMs } };
   }
+  if (retries) update = { ...update, needs: { policy: 'reject', seqs: {}, retries } };
   if (runner.app.version > 1) update = { ...update, app: runner.app.version };
   if (copiedUnits() > SURELY_FITS) mustFit(update);
   const entry = new LogEntry(update, true, state.user);
@@ -102,7 +104,7 @@ export function noteNeeds(
   return (run) => {
     const met = policy === 'keep' ? [] : builtOn(layers, run, Infinity);
     const needs = needsOf(met, policy === 'keep' ? 'reject' : policy, undoes);
-    if (needs !== undefined) entry.update = { ...entry.update, needs };
+    if (needs) entry.update = { ...entry.update, needs: { ...entry.update.needs, ...needs } };
   };
 }
 

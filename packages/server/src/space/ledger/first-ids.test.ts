@@ -85,6 +85,23 @@ test('the rows stay bounded, and an update whose row is gone is left to its auth
   expect(send(server, 'd', [ofLaptop(48)], 'bob')).toEqual([APPLIED, true]);
 }, 120_000);
 
+describe('the retry of a conflict', () => {
+  const retryOf = (at: number): Partial<Update> =>
+    ({ needs: { policy: 'reject', seqs: {}, retries: { replica: replicaOf('laptop'), seq: 1, at } } });
+
+  test.each([
+    ['after a restart', (server: TestServer) => server.restarted()],
+    ['once its commit is gone', muchLater],
+  ])('is not repeated %s, unlike that of another conflict with the same ID', (_when, later) => {
+    const before = newServer();
+    expect(send(before, 'tab', [retryOf(5)])).toEqual([APPLIED, true]);
+    const server = later(before);
+    expect(send(server, 'a', [retryOf(5)])).toEqual([APPLIED, false]);
+    expect(send(server, 'b', [retryOf(6)])).toEqual([APPLIED, true]);
+    expect(send(server, 'c', [retryOf(5)], 'bob')).toEqual([APPLIED, true]);
+  });
+});
+
 describe('an undo whose commit is gone', () => {
   const undoOf = (seq: number): Partial<Update> =>
     ({ needs: { policy: 'reject', seqs: {}, undoes: { replica: replicaOf('laptop'), seq } } });

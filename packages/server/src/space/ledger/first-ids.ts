@@ -11,11 +11,12 @@
  * Two tabs can undo one update without knowing of each other, which also makes two copies of one
  * request. So an undo gets such a row too, under an id that is derived from the undone update.
  * A tab never repeats its own undo, so only the deleted rows of other tabs put its undos in doubt.
+ * The retry of a conflict is treated like an undo, and both are called follow-ups here.
  */
 import { keyText, OUTCOME_TABLE, outcomeEffect, outcomeIn, type Tables } from '@oxbow/sdk/model';
 import { checksum, isOfKey } from '@oxbow/sdk/protocol';
 import type {
-  CommitEntry, Effect, KeyText, Outcome, ReplicaId, Row, Update, UpdateId,
+  CommitEntry, Effect, KeyText, Needs, Outcome, ReplicaId, Row, Update, UpdateId,
 } from '@oxbow/sdk/protocol';
 
 /** Beyond either limit, an update that may be a repeat is rejected with `maybe-applied`. */
@@ -23,9 +24,11 @@ export const FIRST_IDS_MAX = 10_000;
 /** Undos are far more common than new ids, and nearly all second copies arrive at once. */
 export const UNDOS_MAX = 1_000;
 const UNDO_PREFIX = 'undo of ';
+/** It begins like an undo, so that older versions put its row in the same list. */
+const RETRY_PREFIX = `${UNDO_PREFIX}the conflict of `;
 
 /** What all copies of one request have in common, apart from their user. */
-interface Identity extends Pick<Update, 'at' | 'name'> {
+export interface Identity extends Pick<Update, 'at' | 'name'> {
   readonly first: UpdateId;
 }
 
@@ -72,8 +75,9 @@ export class FirstIds {
   /** The result of the same update, if it was committed under another id long ago. */
   outcomeOf(update: Update, user: string | null): Outcome | undefined {
     const { id, formerly: first = id, at, name, needs } = update;
+    const followUp = followUpOf(needs);
     return this.#storedOutcome({ first, at, name }, user)
-      ?? (needs?.undoes && this.#storedOutcome(undoOf(needs.undoes), user));
+      ?? (followUp && this.#storedOutcome(followUp, user));
   }
 
   #storedOutcome(identity: Identity, user: string | null): Outcome | undefined {
@@ -87,7 +91,8 @@ export class FirstIds {
   mayHaveForgotten(update: Update, user: string | null): boolean {
     const { id, formerly: first = id, at, name, needs, context } = update;
     if (this.#summaryAbout({ first, at, name }, user) !== undefined) return true;
-    const undos = needs?.undoes && this.#summaryAbout(undoOf(needs.undoes), user);
+    const followUp = followUpOf(needs);
+    const undos = followUp && this.#summaryAbout(followUp, user);
     // An author who has seen the result of the other undos really wants this one.
     return undos !== undefined && context.csn < lastOfOthers(undos, tabOf(id, first));
   }
@@ -173,22 +178,26 @@ export function hasFirstIdIn(rows: Pick<Tables, 'row'>, entry: CommitEntry): boo
   });
 }
 
-/** One for each row that the commit needs. After a rejected undo, the user may try again. */
+/** One for each row that the commit needs. After a rejected follow-up, the user may try again. */
 function identitiesOf({ body, outcome }: CommitEntry): Identity[] {
   const identities: Identity[] = [];
   if (body === undefined) return identities;
   const { formerly, at, name, needs } = body;
   if (formerly !== undefined) identities.push({ first: formerly, at, name });
-  if (needs?.undoes !== undefined && outcome.kind !== 'rejected') {
-    identities.push(undoOf(needs.undoes));
-  }
+  const followUp = followUpOf(needs);
+  if (followUp !== undefined && outcome.kind !== 'rejected') identities.push(followUp);
   return identities;
 }
 
-/** Two undos of one update may differ in their time and their mutation, so neither counts. */
-const undoOf = ({ replica, seq }: UpdateId): Identity =>
+/** Two follow-ups of one update may differ in their time and their mutation, so neither counts. */
+export function followUpOf(needs: Needs | undefined): Identity | undefined {
+  if (needs?.undoes) return identityUnder(UNDO_PREFIX, needs.undoes, 0);
+  return needs?.retries && identityUnder(RETRY_PREFIX, needs.retries, needs.retries.at);
+}
+
+const identityUnder = (prefix: string, { replica, seq }: UpdateId, at: number): Identity =>
   // reason: the id is only used to make a key. No replica has a space in its id.
-  ({ first: { replica: `${UNDO_PREFIX}${replica}` as ReplicaId, seq }, at: 0, name: '' });
+  ({ first: { replica: `${prefix}${replica}` as ReplicaId, seq }, at, name: '' });
 
 /** Both ids count, because a reissue gives several tabs one id, and copies share a first id. */
 const tabOf = (id: UpdateId, first = id): string => checksum(`${id.replica} ${first.replica}`);

@@ -5,11 +5,12 @@
  * update if one of them has imported it from a file.
  *
  * Each such update also contains the id that it had first. So the server recognizes it, reports the
- * result of the first one, and changes nothing. It does the same if two tabs undo the same update
- * because neither knew of the other.
+ * result of the first one, and changes nothing. It does the same if two tabs undo the same update,
+ * or retry the same conflict, because neither knew of the other.
  */
 import { decodeEntry, encodeEntry, updateKey } from '@oxbow/sdk/protocol';
 import type { CommitEntry, Outcome, ReplicaId, Update, UpdateId } from '@oxbow/sdk/protocol';
+import { followUpOf, type Identity } from './first-ids.js';
 
 /** How many updates are remembered. Older ones are left to first-ids.ts. */
 const SETTLED_MAX = 10_000;
@@ -43,8 +44,8 @@ export interface ReissuedConfig {
 export class Reissued {
   readonly #config: Omit<ReissuedConfig, 'stored'>;
   /**
-   * Committed updates that may arrive again, by the id that each had first. An undo is also listed
-   * under the id of the update that it undoes.
+   * Committed updates that may arrive again, by the id that each had first. An undo or a retry is
+   * also listed under the update that it follows up.
    */
   readonly #settled = new SettledById();
   /**
@@ -67,8 +68,8 @@ export class Reissued {
     const first = formerly ?? (rescued === true ? id : undefined);
     if (first !== undefined) this.#settled.put(updateKey(first), entry);
     else this.#originals?.put(updateKey(id), entry);
-    const undone = outcome.kind === 'rejected' ? undefined : needs?.undoes;
-    if (undone !== undefined) this.#settled.put(undoKey(undone), entry);
+    const followUp = outcome.kind === 'rejected' ? undefined : followUpOf(needs);
+    if (followUp !== undefined) this.#settled.put(followUpKey(followUp), entry);
   }
 
   /**
@@ -101,8 +102,9 @@ export class Reissued {
     const settled = this.#settled.of(updateKey(formerly ?? id)).find(isSame)
       ?? (formerly && this.#originalsOf(formerly).find(isSame));
     if (settled !== undefined) return told(settled);
-    const undone = needs?.undoes && this.#settled.of(undoKey(needs.undoes));
-    const first = undone?.find((one) => one.user === user);
+    const followUp = followUpOf(needs);
+    const earlier = followUp && this.#settled.of(followUpKey(followUp));
+    const first = earlier?.find((one) => one.user === user);
     return first && told(first);
   }
 
@@ -150,4 +152,4 @@ function settledBy({ csn, at, id, lamport, user, outcome, body }: CommitEntry): 
 const told = ({ outcome }: Settled): Outcome =>
   typeof outcome === 'string' ? decodeEntry(outcome).outcome : outcome;
 
-const undoKey = (undone: UpdateId): string => `undo of ${updateKey(undone)}`;
+const followUpKey = ({ first, at }: Identity): string => `${updateKey(first)} ${at}`;

@@ -13,7 +13,7 @@ const APPLIED = new RegExp(
   String.raw`^\{"csn":(\d+),"at":\d+,"id":\{"replica":"([^"\\]+)","seq":\d+\},"lamport":\d+,` +
   String.raw`"user":(?:null|"[^"\\]*"),"outcome":\{(?:"us":\d+,)?"kind":"applied"\}`);
 /** A row or an argument may match too, which only costs the time to decode its commit. */
-const NOT_ORDINARY = /"(?:formerly":|undoes":|rescued":|of":|name":"\.)/;
+const NOT_ORDINARY = /"(?:formerly":|undoes":|retries":|rescued":|of":|name":"\.)/;
 
 const isOrdinary = (csn: number, text: string): boolean =>
   Number(APPLIED.exec(text)?.[1]) === csn && text.endsWith('}}') && !NOT_ORDINARY.test(text);

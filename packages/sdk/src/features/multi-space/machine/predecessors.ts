@@ -84,7 +84,7 @@ export class Predecessors {
     const { parsed } = entry;
     const policy = parsed?.kind === 'ready' ? parsed.definition.ifNeededIsRefused : undefined;
     if (needed.length > 0 && (policy === 'reject' || policy === 'review')) {
-      entry.update = { ...entry.update, needs: { policy, seqs: {} } };
+      entry.update = { ...entry.update, needs: { ...entry.update.needs, policy, seqs: {} } };
     }
     const isNotNeeded = (head: Placed): boolean => !needed.some((one) => one.entry === head.entry);
     const others = heads.filter(isNotNeeded);
