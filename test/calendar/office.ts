@@ -60,14 +60,14 @@ export class Visitor {
 }
 
 /** Starts an office for one test. Ann is its first administrator. */
-export async function startOffice() {
+export async function startOffice({ issuer }: { readonly issuer?: string } = {}) {
   const data = mkdtempSync(join(tmpdir(), 'oxbow-office-'));
   // The server would start the `oxbow` command for this, which is slow. The browser test covers it.
   addPeersKey(join(data, 'peers.json'));
   const web = createServer().listen(0, '127.0.0.1');
   await once(web, 'listening');
   const origin = `http://127.0.0.1:${(web.address() as AddressInfo).port}`;
-  const provider = await startProvider(origin);
+  const provider = await startProvider(origin, issuer);
   const warnings: string[] = [];
   const logger = { log: (level: string, _: string, fields: Record<string, unknown>) => void (level === 'warn' && warnings.push(String(fields['message']))) };
   const start = (changed = {}): Promise<Running> => startCalendar(

@@ -21,10 +21,28 @@ export interface TestProvider {
   close(): Promise<void>;
 }
 
-export async function startProvider(calendarOrigin: string): Promise<TestProvider> {
+/** Leads this process's requests for `issuer` to `home`, and lets none leave the machine. */
+function impersonate(issuer: string, home: string): () => void {
+  const realFetch = globalThis.fetch;
+  globalThis.fetch = (address, init) => {
+    const url = new URL(String(address));
+    if (url.hostname === '127.0.0.1') return realFetch(address, init);
+    if (url.origin !== issuer) return Promise.reject(new Error(`No test may reach ${url.origin}.`));
+    const headers = new Headers(init?.headers);
+    headers.set('x-forwarded-host', url.host);
+    headers.set('x-forwarded-proto', 'https');
+    return realFetch(home + url.pathname + url.search, { ...init, headers });
+  };
+  return () => void (globalThis.fetch = realFetch);
+}
+
+/** With `posesAs`, the provider answers under that issuer, but only within this process. */
+export async function startProvider(calendarOrigin: string, posesAs?: string): Promise<TestProvider> {
   const web = createServer().listen(0, '127.0.0.1');
   await once(web, 'listening');
-  const issuer = `http://127.0.0.1:${(web.address() as AddressInfo).port}`;
+  const home = `http://127.0.0.1:${(web.address() as AddressInfo).port}`;
+  const issuer = posesAs ?? home;
+  const stopPosing = posesAs === undefined ? undefined : impersonate(posesAs, home);
   const client = { client_id: 'calendar', client_secret: 'a secret: with+odd/signs' };
   const claims = new Map<string, object>();
   const { privateKey } = await generateKeyPair('ES256', { extractable: true });
@@ -32,7 +50,7 @@ export async function startProvider(calendarOrigin: string): Promise<TestProvide
     clients: [{ ...client, redirect_uris: [`${calendarOrigin}/auth/callback`], id_token_signed_response_alg: 'ES256' }],
     jwks: { keys: [await exportJWK(privateKey)] },
     cookies: { keys: ['only for tests'] },
-    claims: { email: ['email', 'email_verified', 'xms_edov'], profile: ['name'] },
+    claims: { openid: ['sub', 'hd'], email: ['email', 'email_verified', 'xms_edov'], profile: ['name'] },
     features: { devInteractions: { enabled: false } },
     pkce: { required: () => true },
     ttl: { IdToken: LIFETIME_S, AccessToken: 600, Interaction: 600, Session: 3_600, Grant: 3_600 },
@@ -56,6 +74,7 @@ export async function startProvider(calendarOrigin: string): Promise<TestProvide
     await provider.interactionFinished(request, response, { login: { accountId }, consent });
   }
 
+  provider.proxy = posesAs !== undefined;
   const serve = provider.callback();
   web.on('request', (request, response) =>
     void (request.url?.startsWith('/interaction/') ? interact(request, response) : serve(request, response)));
@@ -65,6 +84,7 @@ export async function startProvider(calendarOrigin: string): Promise<TestProvide
     async close() {
       web.close().closeAllConnections();
       await once(web, 'close');
+      stopPosing?.();
     },
   };
 }

@@ -1,6 +1,7 @@
 /** Who gets into the calendar's production server, with a real OpenID Connect provider. */
 import { decodeJwt } from 'jose';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { feedPath } from '../../packages/examples/calendar/src/addresses.js';
 import { TEAM } from '../../packages/examples/calendar/src/rights.js';
 import { readEnvFile } from '../../packages/examples/calendar/src/server/env-file.js';
 import { mayEnter, settingsOf } from '../../packages/examples/calendar/src/server/settings.js';
@@ -24,8 +25,24 @@ describe('the settings', () => {
   it.each([
     ['ORIGIN', 'http://rooms.example.com'], ['ORIGIN', 'https://example.com/rooms'], ['OIDC_ISSUER', 'http://login.example.com'],
     ['ALLOWED', 'example.com'], ['ALLOWED', '*@example.com'], ['ADMINS', '@example.com'], ['PORT', '70000'],
+    ['OIDC_TRUST_EMAIL', 'maybe'],
   ])('refuse %s=%s', (name, value) => {
     expect(() => settingsOf({ ...complete, [name]: value })).toThrow(`${name} cannot be "${value}". `);
+  });
+
+  it.each([
+    'https://accounts.google.com', 'https://gitlab.com', 'https://login.microsoftonline.com/common/v2.0',
+    'https://login.microsoftonline.com/9188040D-6c67-4c5b-b112-36a304b66dad/v2.0', 'https://shop.b2clogin.com/shop/v2.0/',
+  ])('do not let an operator vouch for the addresses at %s', (issuer) => {
+    const settings = { ...complete, OIDC_ISSUER: issuer };
+    expect(settingsOf(settings).trustsEmail).toBe(false);
+    expect(() => settingsOf({ ...settings, OIDC_TRUST_EMAIL: 'yes' })).toThrow('Anybody can make an account');
+  });
+
+  it.each([
+    'https://gitlab.example.com', 'https://login.microsoftonline.com/00000000-1111-2222-3333-444444444444/v2.0',
+  ])('let an operator vouch for the addresses at %s', (issuer) => {
+    expect(settingsOf({ ...complete, OIDC_ISSUER: issuer, OIDC_TRUST_EMAIL: 'yes' }).trustsEmail).toBe(true);
   });
 
   it('let in the listed domains and addresses, and nothing that only resembles them', () => {
@@ -126,6 +143,90 @@ describe('signing in', () => {
       await expect.poll(() => replica.health.links[0]?.code, PATIENCE).toBe('token-invalid');
       expect(team.query((tx) => tx.person.all())).toEqual([]);
     }
+  });
+});
+
+type Office = Awaited<ReturnType<typeof startOffice>>;
+
+/** Returns "enters", or else the page's reason together with what the server has logged. */
+async function attempt(office: Office, login: string, claims = {}): Promise<string> {
+  office.provider.claims.set(login, claims);
+  const logged = office.warnings.length;
+  const refused = (await new Visitor(office.origin).signIn(login)).searchParams.get('refused');
+  return refused === null ? 'enters' : `${refused}: ${office.warnings.slice(logged).join()}`;
+}
+
+describe('a refused sign-in', () => {
+  it('is logged with its claim and its cure', async () => {
+    const office = await startOffice();
+    const ann = await office.arrive('ann');
+    const ben = await office.arrive('ben');
+    ann.setRole(ben.me, 'removed');
+    await settle(ann);
+    const cleo = (claims: object) => attempt(office, 'cleo@example.com', claims);
+    expect(await cleo({ email_verified: false })).toMatch(/^unverified: .*email_verified for "cleo@example.com" is false.*OIDC_TRUST_EMAIL/);
+    expect(await cleo({ email_verified: undefined })).toMatch(/^unverified: .*email_verified .* is missing.*xms_edov/);
+    expect(await cleo({ email_verified: undefined, xms_edov: '0' })).toMatch(/^unverified: .*xms_edov .* is "0".*domain/);
+    expect(await cleo({ email: undefined })).toMatch(/^unverified: .*claim email .* is missing.*scope email/);
+    expect(await attempt(office, 'eve@example.org')).toMatch(/^not-allowed: .*"eve@example.org".*ALLOWED/);
+    expect(await attempt(office, 'ben@example.com')).toMatch(/^removed: .*"ben@example.com".*let them back in/);
+    expect(await attempt(office, '')).toMatch(/^interrupted: .*"access_denied".*give them access/);
+    expect(await cleo({ email_verified: undefined, xms_edov: '1' })).toBe('enters');
+  });
+
+  it('succeeds once the operator vouches for the directory, if the address is allowed and belongs to it', async () => {
+    const office = await startOffice();
+    await office.restart({ OIDC_TRUST_EMAIL: 'yes' });
+    expect(await attempt(office, 'ben@example.com', { email_verified: false })).toBe('enters');
+    expect(await attempt(office, 'cleo@example.com', { email_verified: undefined })).toBe('enters');
+    expect(await attempt(office, 'eve@example.org', { email_verified: false })).toMatch(/^not-allowed/);
+    expect(await attempt(office, 'dan@example.com', { email_verified: undefined, xms_edov: false })).toMatch(/^unverified/);
+  });
+});
+
+describe('with Google as the provider', () => {
+  const GOOGLE = { issuer: 'https://accounts.google.com' };
+
+  it('a domain lets in only the accounts that the office manages', async () => {
+    const office = await startOffice(GOOGLE);
+    expect(await attempt(office, 'ben@example.com', { hd: 'example.com' })).toBe('enters');
+    expect(await attempt(office, 'ben+private@example.com')).toMatch(/^not-allowed: .*claim hd .* is missing.*ALLOWED/);
+    expect(await attempt(office, 'zoe@example.com', { hd: 'example.org' })).toMatch(/^not-allowed: .*claim hd .* is "example.org"/);
+  });
+
+  it('a private account has its session and its feed only while its own address is listed', async () => {
+    const office = await startOffice(GOOGLE);
+    await office.restart({ ALLOWED: '@example.com,zoe@example.com' });
+    const zoe = await office.arrive('zoe');
+    const id = 'a'.repeat(32);
+    await zoe.own.mutate.addFeed({ id }).until('committed');
+    const answers = async () => [(await zoe.visitor.askForToken()).status, (await zoe.visitor.fetch(feedPath(zoe.me, id))).status];
+    expect(await answers()).toEqual([200, 200]);
+    await office.restart();
+    expect(await answers()).toEqual([401, 404]);
+  });
+});
+
+describe('people with one name', () => {
+  it('are told apart by their addresses, and an account that was replaced is marked', async () => {
+    const office = await startOffice();
+    const ann = await office.arrive('ann');
+    const names = async (): Promise<string[]> => {
+      await settle(ann);
+      return ann.people().map(({ id }) => ann.nameOf(id)).sort();
+    };
+    await attempt(office, 'first', { name: 'Ben Meier', email: 'ben@example.com' });
+    expect(await names()).toEqual(['Ann', 'Ben Meier']);
+    await attempt(office, 'namesake', { name: 'Ben meier', email: 'meier@example.com' });
+    expect(await names()).toEqual(['Ann', 'Ben Meier (ben@example.com)', 'Ben meier (meier@example.com)']);
+
+    await attempt(office, 'second', { name: 'Ben Meier', email: 'ben@example.com' });
+    expect(await names()).toEqual(['Ann', 'Ben Meier (ben@example.com)', 'Ben Meier (former account)', 'Ben meier (meier@example.com)']);
+    await attempt(office, 'third', { name: 'Ben Meier', email: 'ben@example.com' });
+    expect(new Set(await names()).size).toBe(5);
+
+    await attempt(office, 'first', { name: 'Ben Back', email: 'ben@example.com' });
+    expect(await names()).toContain('Ben Back');
   });
 });
 

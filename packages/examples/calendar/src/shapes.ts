@@ -63,6 +63,10 @@ export const MemberRow = z.object({
   id: Id,
   /** The address that the provider had verified at the last sign-in. */
   email: z.string(),
+  /** Only with Google: the domain that manages the account, which is empty for a private one. */
+  organisation: z.exactOptional(z.string()),
+  /** Set if another account has signed in with the same address since. */
+  isFormer: z.exactOptional(z.literal(true)),
   role: Role,
   /** Set once the server's settings have made this member an administrator. */
   wasAppointed: z.exactOptional(z.literal(true)),

@@ -7,6 +7,7 @@ import type { calendar } from '../app.js';
 import { calendarOf } from '../calendar-of.js';
 import { writeCalendar } from '../ics/write.js';
 import type { Exported } from '../ics/written-event.js';
+import { namerOf } from '../namesakes.js';
 import { isMember, TEAM } from '../rights.js';
 import { bookable, takesPart, type Feed } from '../shapes.js';
 import type { Backend } from './members.js';
@@ -23,13 +24,14 @@ const REMINDER_MINUTES = 10;
  * recurring event, a date would get another identity whenever the series changes its rule.
  */
 function eventsOf(tx: Rows, owner: string, { room }: Feed, now: number): Exported[] {
+  const nameOf = namerOf(tx);
   return tx.booking.index('byStart').from([now - PAST_MS]).all()
     .filter((booking) => (room === undefined ? takesPart(booking, owner) : booking.room === room))
     .map(({ seriesId: _, ...booking }) => ({
       ...booking,
       ...bookable(booking),
       location: tx.room.get(booking.room)?.name ?? '',
-      by: tx.person.get(booking.by)?.name ?? booking.by,
+      by: nameOf(booking.by),
       sequence: booking.revision ?? 0,
       ...(room === undefined && { reminderMinutes: REMINDER_MINUTES }),
     }));
@@ -40,8 +42,10 @@ export async function feedText(
   backend: Backend, settings: Settings, owner: string, secret: string,
 ): Promise<string | undefined> {
   const team = await backend.open(TEAM);
-  const isWelcome = await team.read((tx) =>
-    isMember(tx, owner) && mayEnter(settings, tx.member.get(owner)?.email ?? ''));
+  const isWelcome = await team.read((tx) => {
+    const { email = '', organisation } = tx.member.get(owner) ?? {};
+    return isMember(tx, owner) && mayEnter(settings, email, organisation);
+  });
   if (!isWelcome) return undefined;
   const own = calendarOf(owner);
   const feed = await backend.read([own], (spaces) => spaces.in(own).feed.get(secret));

@@ -6,7 +6,8 @@
 import { createHash } from 'node:crypto';
 import * as oidc from 'openid-client';
 import { z } from 'zod';
-import { CALLBACK_PATH } from '../addresses.js';
+import { CALLBACK_PATH, type Refusal } from '../addresses.js';
+import { isGoogle } from './issuers.js';
 import { normalAddress, type Settings } from './settings.js';
 
 /** The random values that tie the provider's answer to the browser that has asked. */
@@ -19,9 +20,24 @@ export interface Attempt {
 export interface Identity {
   readonly user: string;
   readonly name: string | undefined;
-  /** Undefined unless the provider has verified the address. */
-  readonly email: string | undefined;
+  /** An address for which the provider or the operator vouches. */
+  readonly email: string;
+  /** Only with Google: the domain that manages the account, which is empty for a private one. */
+  readonly organisation?: string;
 }
+
+export interface Refused {
+  /** What the page tells the person. */
+  readonly refused: Refusal;
+  /** The cause and the cure, for the operator's log. */
+  readonly why: string;
+}
+
+type Claims = Readonly<Record<string, unknown>>;
+
+/** Shows a value from outside in the log, where it must not pass for our own words. */
+export const shown = (value: unknown): string =>
+  (value === undefined ? 'missing' : JSON.stringify(value).slice(0, 300));
 
 const TIMEOUT_S = 10;
 
@@ -69,33 +85,62 @@ export async function loginPage(
   });
 }
 
-/** Returns undefined if the person has cancelled at the provider, or was turned away there. */
 export async function identify(
   settings: Settings, attempt: Attempt, callback: URL,
-): Promise<Identity | undefined> {
-  if (callback.searchParams.get('error') === 'access_denied') return undefined;
+): Promise<Identity | Refused> {
+  if (callback.searchParams.get('error') === 'access_denied') {
+    const said = shown(callback.searchParams.get('error_description') ?? 'access_denied');
+    const why = `The provider has answered ${said}. Unless the person has cancelled, give them access to the application there.`;
+    return { refused: 'interrupted', why };
+  }
   const provider = await discover(settings);
   const tokens = await oidc.authorizationCodeGrant(provider, callback, {
     expectedState: attempt.state, expectedNonce: attempt.nonce, pkceCodeVerifier: attempt.verifier,
   });
   const idToken = tokens.claims();
   if (idToken === undefined) throw new Error('The provider has sent no ID token.');
+
   // Some providers put only the subject into the ID token.
-  const isComplete = verifiedAddress(idToken) !== undefined;
-  const claims = isComplete || provider.serverMetadata().userinfo_endpoint === undefined
-    ? idToken : await oidc.fetchUserInfo(provider, tokens.access_token, idToken.sub);
-  const name = typeof claims.name === 'string' ? claims.name : undefined;
-  return { user: userOf(idToken), name, email: verifiedAddress(claims) };
+  let claims: Claims = idToken;
+  const isComplete = typeof idToken['email'] === 'string' && isVouchedFor(settings, idToken);
+  if (!isComplete && provider.serverMetadata().userinfo_endpoint !== undefined) {
+    const info = await oidc.fetchUserInfo(provider, tokens.access_token, idToken.sub);
+    // What the ID token says about one address doesn't hold for another.
+    claims = info.email === idToken['email'] ? { ...idToken, ...info } : info;
+  }
+
+  const { email, name } = claims;
+  if (typeof email !== 'string') {
+    const why = `The claim email of the account ${shown(idToken.sub)} is ${shown(email)}. Give the account an address, and let the application use the scope email.`;
+    return { refused: 'unverified', why };
+  }
+  if (!isVouchedFor(settings, claims)) return { refused: 'unverified', why: whyUnverified(claims) };
+  const hd = typeof idToken['hd'] === 'string' ? normalAddress(idToken['hd']) : '';
+  return {
+    user: userOf(idToken),
+    name: typeof name === 'string' ? name : undefined,
+    email: normalAddress(email),
+    ...(isGoogle(settings.issuer) && { organisation: hd }),
+  };
 }
 
+/** Amazon Cognito and Microsoft Entra ID can send a boolean in these other forms. */
+const isTrue = (claim: unknown): boolean =>
+  claim === true || claim === 'true' || claim === '1' || claim === 1;
+
 /**
- * Microsoft Entra ID has no `email_verified`, and says the same in `xms_edov`. Amazon Cognito can
- * send the value as a string.
+ * Entra has no `email_verified`, and says in `xms_edov` whether the address belongs to the
+ * account's directory. If it denies that, the operator's word about the directory doesn't apply.
  */
-function verifiedAddress(claims: Readonly<Record<string, unknown>>): string | undefined {
-  const { email, email_verified: verified = claims['xms_edov'] } = claims;
-  const isVerified = verified === true || verified === 'true';
-  return isVerified && typeof email === 'string' ? normalAddress(email) : undefined;
+function isVouchedFor({ trustsEmail }: Settings, claims: Claims): boolean {
+  const { xms_edov: isOwned, email_verified: isVerified = isOwned } = claims;
+  return isTrue(isVerified) || (trustsEmail && isOwned === undefined);
+}
+
+function whyUnverified({ email, email_verified: isVerified, xms_edov: isOwned }: Claims): string {
+  if (isVerified === undefined && isOwned !== undefined)
+    return `The claim xms_edov for ${shown(email)} is ${shown(isOwned)}. Give the account an address at a domain that its tenant has verified.`;
+  return `The claim email_verified for ${shown(email)} is ${shown(isVerified)}. Have the provider verify the address, or with Microsoft Entra ID, add the optional claim xms_edov. If only your administrators can set addresses there, set OIDC_TRUST_EMAIL=yes instead (production.md).`;
 }
 
 /**

@@ -3,9 +3,11 @@
  * reports all that are missing or wrong at once, each with its cure.
  */
 import { CALLBACK_PATH } from '../addresses.js';
+import { isPublic } from './issuers.js';
 
 export const SETTING_NAMES = [
   'ORIGIN', 'OIDC_ISSUER', 'OIDC_CLIENT_ID', 'OIDC_CLIENT_SECRET', 'ALLOWED', 'ADMINS',
+  'OIDC_TRUST_EMAIL',
   'CALENDAR_NAME', 'DATA', 'HOST', 'PORT', 'ADMIN_TOKEN', 'ADMIN_PORT',
 ] as const;
 
@@ -19,6 +21,8 @@ export interface Settings {
   readonly issuer: URL;
   readonly clientId: string;
   readonly clientSecret: string;
+  /** True if the operator vouches for addresses that the provider doesn't call verified. */
+  readonly trustsEmail: boolean;
   /** Addresses, and domains in the form `@example.com`. */
   readonly allowed: readonly string[];
   readonly admins: readonly string[];
@@ -36,10 +40,18 @@ export const normalAddress = (address: string): string =>
 const ADDRESS = /^[^@\s]+@[^@\s]+$/;
 const ENTRY = /^[^@\s*<>"']*@[^@\s*<>"']+$/;
 
-export function mayEnter({ allowed, admins }: Settings, address: string): boolean {
+/**
+ * Anybody who has once had mail at a domain can keep a private Google account with that address.
+ * So if the provider names the account's `organisation`, that must be an allowed domain too.
+ */
+export function mayEnter(
+  { allowed, admins }: Settings, address: string, organisation?: string,
+): boolean {
   if (!ADDRESS.test(address)) return false;
+  if (admins.includes(address) || allowed.includes(address)) return true;
   const domain = address.slice(address.indexOf('@'));
-  return admins.includes(address) || allowed.includes(address) || allowed.includes(domain);
+  const isManaged = organisation === undefined || allowed.includes(`@${organisation}`);
+  return isManaged && allowed.includes(domain);
 }
 
 const isLoopback = ({ hostname }: URL): boolean =>
@@ -61,6 +73,9 @@ function listIn(text: string, isValid: (entry: string) => boolean): string[] | u
   const entries = text.split(/[\s,;]+/).filter((entry) => entry !== '').map(normalAddress);
   return entries.length > 0 && entries.every(isValid) ? entries : undefined;
 }
+
+const answerIn = (text: string): boolean | undefined =>
+  (text === 'yes' || text === 'no' ? text === 'yes' : undefined);
 
 const portIn = (text: string): number | undefined =>
   (/^[1-9]\d{0,4}$/.test(text) && Number(text) <= 65_535 ? Number(text) : undefined);
@@ -85,6 +100,10 @@ export function settingsOf(env: Environment): Settings {
     `Register a web application at your provider, with the redirect URI ${origin?.origin ?? 'ORIGIN'}${CALLBACK_PATH}, and set it to the client ID.`);
   const clientSecret = read('OIDC_CLIENT_SECRET', String,
     'Set it to the client secret that your provider gave you with the client ID.');
+  const trustsEmail = given('OIDC_TRUST_EMAIL') !== undefined
+    && read('OIDC_TRUST_EMAIL', answerIn, 'Set it to yes or no.') === true;
+  if (trustsEmail && issuer !== undefined && isPublic(issuer))
+    problems.push(`OIDC_TRUST_EMAIL cannot be "yes". Anybody can make an account at ${issuer.href} and give it one of your addresses, so remove the setting.`);
   const allowed = read('ALLOWED', (text) => listIn(text, (entry) => ENTRY.test(entry)),
     'List the domains and addresses that may enter, such as @example.com,guest@example.org.');
   const admins = read('ADMINS', (text) => listIn(text, (one) => ENTRY.test(one) && ADDRESS.test(one)),
@@ -95,11 +114,11 @@ export function settingsOf(env: Environment): Settings {
   const adminPort = readPort('ADMIN_PORT', 8787);
 
   const hasProvider = issuer && clientId && clientSecret;
-  if (!origin || !hasProvider || !allowed || !admins || !port || !adminPort)
+  if (problems.length > 0 || !origin || !hasProvider || !allowed || !admins || !port || !adminPort)
     throw new Error(`Correct these settings in .env or in the environment:\n  ${problems.join('\n  ')}`);
   return {
     name: given('CALENDAR_NAME') ?? origin.hostname,
-    origin, issuer, clientId, clientSecret, allowed, admins, port, adminPort,
+    origin, issuer, clientId, clientSecret, trustsEmail, allowed, admins, port, adminPort,
     data: given('DATA') ?? '.data',
     host: given('HOST') ?? 'localhost',
     adminToken: given('ADMIN_TOKEN'),

@@ -12,7 +12,9 @@ import {
 } from '../addresses.js';
 import { TOKEN_RIGHTS } from '../rights.js';
 import { admit, type Backend } from './members.js';
-import { identify, loginPage, newAttempt, type Attempt } from './provider.js';
+import {
+  identify, loginPage, newAttempt, type Attempt, type Identity, type Refused,
+} from './provider.js';
 import { mayEnter, type Settings } from './settings.js';
 
 const ATTEMPT_COOKIE = 'calendar-attempt';
@@ -28,7 +30,8 @@ interface Signed {
   /** `search` is the query of the page to which the browser returns. */
   readonly attempt: Attempt & { readonly search: string };
   /** `userHash` is the hash of the value that USER_COOKIE must have. */
-  readonly session: { readonly sub: string; readonly email: string; readonly userHash: string };
+  readonly session:
+    Pick<Identity, 'email' | 'organisation'> & { readonly sub: string; readonly userHash: string };
   readonly sync: { readonly sub: string };
 }
 
@@ -77,8 +80,10 @@ export class SignIn {
   async finish(backend: Backend, request: IncomingMessage, callback: URL): Promise<Answer> {
     const { settings, warn } = this.#parts;
     const attempt = await this.#verify('attempt', this.#cookie(request, ATTEMPT_COOKIE));
-    if (attempt?.state !== callback.searchParams.get('state'))
-      return this.#backToPage('', { refused: 'interrupted' });
+    if (attempt?.state !== callback.searchParams.get('state')) {
+      const why = 'It did not begin in this browser within the last half hour. If that happens to everybody, check that they open the calendar at ORIGIN.';
+      return this.#refuse('', { refused: 'interrupted', why });
+    }
 
     let identity;
     try {
@@ -87,13 +92,13 @@ export class SignIn {
       warn('A sign-in has failed. Check OIDC_CLIENT_ID and OIDC_CLIENT_SECRET', error);
       return this.#backToPage(attempt.search, { refused: 'provider' });
     }
-    if (identity === undefined) return this.#backToPage(attempt.search, { refused: 'interrupted' });
-    const refused = await admit(backend, settings, identity);
-    if (refused !== undefined) return this.#backToPage(attempt.search, { refused });
+    if ('refused' in identity) return this.#refuse(attempt.search, identity);
+    const refusal = await admit(backend, settings, identity);
+    if (refusal !== undefined) return this.#refuse(attempt.search, refusal);
 
-    const { user, email = '' } = identity;
+    const { user, name: _, ...account } = identity;
     const userCookie = `${user}.${randomUUID()}`;
-    const claims = { sub: user, email, userHash: hashOf(userCookie) };
+    const claims = { sub: user, ...account, userHash: hashOf(userCookie) };
     const session = await this.#sign('session', claims, SESSION_S);
     return this.#backToPage(attempt.search, {
       cookies: [
@@ -112,7 +117,7 @@ export class SignIn {
     const session = await this.#verify('session', this.#cookie(request, SESSION_COOKIE));
     const isValid = session !== undefined
       && session.userHash === hashOf(this.#cookie(request, USER_COOKIE))
-      && mayEnter(this.#parts.settings, session.email);
+      && mayEnter(this.#parts.settings, session.email, session.organisation);
     if (!isValid) return { status: 401, body: 'Sign in first.' };
     return { status: 200, body: await this.#sign('sync', { sub: session.sub }, TOKEN_S) };
   }
@@ -121,6 +126,11 @@ export class SignIn {
   async authorize(token: string | undefined): Promise<Authorized | undefined> {
     const claims = await this.#verify('sync', token);
     return claims && { user: claims.sub, spaces: TOKEN_RIGHTS, expiresAtMs: claims.exp * 1000 };
+  }
+
+  #refuse(search: string, { refused, why }: Refused): Answer {
+    this.#parts.warn('A sign-in was refused', why);
+    return this.#backToPage(search, { refused });
   }
 
   /** Only the query comes from the browser, so the redirect can't leave the calendar. */

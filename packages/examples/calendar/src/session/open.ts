@@ -7,6 +7,7 @@ import type { Receipt, Replica, Transport } from '@oxbow/sdk';
 import { peers } from '@oxbow/sdk/peers';
 import { calendar } from '../app.js';
 import { calendarOf } from '../calendar-of.js';
+import { namerOf } from '../namesakes.js';
 import { newId, newSecret } from '../new-id.js';
 import { mayChange } from '../rights.js';
 import { rememberOffline, worksOffline } from '../stores/remembered.js';
@@ -180,7 +181,7 @@ function cancelAll(opened: Opened, ids: readonly string[]): Outlook {
 function sessionOf(opened: Opened): Omit<Session, 'close'> {
   const { replica, team, own, me, decider, hasRoles, steps } = opened;
   const { mutate } = team;
-  const nameOf = (user: string): string => team.query((tx) => tx.person.get(user)?.name) ?? user;
+  const nameOf = (user: string): string => team.query(namerOf)(user);
   const isChangeable = (booking: Booking): boolean =>
     !hasRoles || team.query((tx) => mayChange(tx, me, booking));
   /** Only the server runs the rules, so a forbidden change would seem to work until it answers. */

@@ -2,6 +2,7 @@
 import type { Conflict, ReadTx, Space } from '@oxbow/sdk';
 import { textOf } from '@oxbow/sdk/text';
 import { agendaIdOf } from '../agenda-id.js';
+import { distinctPeople, namerOf } from '../namesakes.js';
 import { marksOf } from '../seen.js';
 import type { calendar } from '../app.js';
 import { LENGTH_MAX_MS, SERIES_MAX } from '../shapes.js';
@@ -73,7 +74,7 @@ export const agendaOf = (tx: Tx, bookingId: string): string =>
 const byName = (a: Room | Person, b: Room | Person): number => a.name.localeCompare(b.name);
 
 export const allRooms = (tx: Tx): readonly Room[] => tx.room.all().toSorted(byName);
-export const allPeople = (tx: Tx): readonly Person[] => tx.person.all().toSorted(byName);
+export const allPeople = (tx: Tx): readonly Person[] => distinctPeople(tx).sort(byName);
 
 /**
  * If `me` is not among the people of this calendar, finds a name that differs from it only in
@@ -127,14 +128,13 @@ export function namesOf(
   { team, me, decider }: { team: Team; me: string; decider: Names['decider'] }, clock: Clock,
 ): Names {
   return team.query((tx) => {
-    const people = new Map(tx.person.all().map((p) => [p.id, p.name]));
     return {
       me,
       decider,
       now: Date.now(),
       clock,
       rooms: tx.room.all(),
-      personName: (id: string) => people.get(id) ?? id,
+      personName: namerOf(tx),
       booking: (id: string) => team.query((now) => now.booking.get(id)),
       bookingIn: (slot) =>
         inTheWay(team.query((now) => bookingsWithin(now, slot.start, slot.end)), slot),

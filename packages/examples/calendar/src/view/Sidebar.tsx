@@ -39,6 +39,7 @@ export interface SidebarProps {
 
 export const initials = (name: string): string =>
   name
+    .replace(/ \(.*/, '')
     .split(/\s+/)
     .slice(0, 2)
     .map((part) => [...part][0] ?? '')

@@ -1,6 +1,7 @@
 /** Lets an administrator appoint other administrators, remove people, and let them back in. */
 import { useLive } from '@oxbow/sdk/react';
 import { useState } from 'react';
+import { namerOf } from '../../namesakes.js';
 import type { Session } from '../../session/session.js';
 import type { Member, Role } from '../../shapes.js';
 import { Dialog } from '../basics/Dialog.js';
@@ -64,9 +65,11 @@ export interface MembersDialogProps {
 
 export function MembersDialog({ session, onClose }: MembersDialogProps) {
   const { team } = session;
-  const members = useLive(team, (tx) => tx.member.all()
-    .map((member) => ({ ...member, name: tx.person.get(member.id)?.name ?? member.email }))
-    .sort((a, b) => a.name.localeCompare(b.name)), []);
+  const members = useLive(team, (tx) => {
+    const nameOf = namerOf(tx);
+    return tx.member.all().map((member) => ({ ...member, name: nameOf(member.id) }))
+      .sort((a, b) => a.name.localeCompare(b.name));
+  }, []);
   const confirmed = useLive(team, (tx) => tx.member.all(), [], { view: 'committed' });
   const [problem, setProblem] = useState<string>();
   return (

@@ -6,6 +6,7 @@ import type { PendingUpdate } from '@oxbow/sdk';
 import { useConflicts, useHealth, useLive, usePending } from '@oxbow/sdk/react';
 import { useMemo, useState } from 'react';
 import { rowOfAgenda } from '../../agenda-id.js';
+import { namerOf } from '../../namesakes.js';
 import { isAdmin } from '../../rights.js';
 import type { Booking, Engagement, Person, Room } from '../../shapes.js';
 import { gathered, type ListedNotice } from './gathered.js';
@@ -95,9 +96,11 @@ export function useMeetings(
   const { team, me } = session;
   const meetings = useEngagements(session, { ...stretch, view: 'tentative' });
   const confirmed = useEngagements(session, { ...stretch, view: 'committed' });
-  const others = useLive(team, (tx) => meetings.map(({ id, by }) =>
-    (tx.booking.get(id)?.people ?? [by]).filter((one) => one !== me)
-      .map((one) => tx.person.get(one)?.name ?? one)), [meetings, me]);
+  const others = useLive(team, (tx) => {
+    const nameOf = namerOf(tx);
+    return meetings.map(({ id, by }) =>
+      (tx.booking.get(id)?.people ?? [by]).filter((one) => one !== me).map(nameOf));
+  }, [meetings, me]);
   return useMemo(() => meetings.map((meeting, index) => {
     const { id, start, end } = meeting;
     const isSame = (one: Engagement): boolean =>
