@@ -222,6 +222,35 @@ describe('a refusal', () => {
     for (const tab of [ben, second]) await tab.mustList();
   });
 
+  test('stays redundant when its row changes again, in a new tab too, and is neither shown nor sent', async () => {
+    const { ann, ben, newTab, lock, mustHave, refuse } = await start();
+    await refuse([{ count: 1 }, { count: 2 }]);
+    await edit(ann, { count: 1 }, { count: 2 }).until('committed');
+    await ben.mustList('redundant locked');
+    expect(ben.refusals.get().list).toMatchObject([{ canRetry: false, editable: undefined, canDismiss: true }]);
+    await edit(ann, { count: 2 }, { count: 1 }).until('committed');
+    await ben.desk.read(() => undefined);
+    for (const tab of [ben, await newTab()]) await tab.mustList('redundant locked');
+    expect(openDraft(ben.desk, countForm, 'drill').get()).toMatchObject({ values: { count: 1 }, refused: [] });
+
+    await lock(true);
+    edit(ben.desk, { count: 1 }, { count: 3 });
+    await ben.mustList('redundant locked', 'rejected locked');
+    await lock(false);
+    const { list, retry } = ben.refusals.get();
+    retry(list.slice(1));
+    await mustHave({ count: 3 });
+    await ben.mustList('redundant locked');
+  });
+
+  test('is not redundant because of a change that is still pending', async () => {
+    const { ben, refuse } = await start();
+    await refuse([{ count: 1 }, { count: 2 }]);
+    ben.replica.goOffline();
+    edit(ben.desk, { count: 1 }, { count: 2 });
+    expect(ben.refusals.get().list).toMatchObject([{ kind: 'rejected' }]);
+  });
+
   test('is not redundant if it only takes back another refused edit', async () => {
     const { ben, refuse } = await start();
     await refuse([{ count: 1 }, { count: 2 }], [{ count: 2 }, { count: 1 }]);

@@ -21,7 +21,7 @@ export function headline(kind: RefusalKind, count: number): string {
   const restored = 'The server was restored from a backup';
   return {
     rejected: count === 1 ? 'Your change was not saved.' : `${changes} were not saved.`,
-    redundant: `${changes} of yours turned out to be needless, because what you entered is already there.`,
+    redundant: `${changes} of yours turned out to be needless, because another change had saved the same.`,
     merged: `A part of ${changes} of yours may be missing, because somebody else made one too.`,
     alternative: 'Your first choice was taken, so you got another.',
     'rolled-back': `${restored} and has lost ${changes} of yours.`,

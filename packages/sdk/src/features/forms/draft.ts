@@ -7,6 +7,7 @@ import type { Space } from '../../api/space.js';
 import { sameResult, type AppDefinition } from '../../model/index.js';
 import { invariant, updateKey } from '../../protocol/index.js';
 import type { Form } from './define-form.js';
+import { notedAs } from './drivers/noted-keys.js';
 import { isRepeatable } from './machine/refusal-kinds.js';
 import {
   followedBy, pick, shownBy, typingIn, UNTOUCHED, type Fields, type Layers, type Shown, type Typing,
@@ -101,6 +102,8 @@ export function openDraft(
   function look(row = readRow()) {
     const taken = refusedTyping(form, id, readConflicts());
     for (const { conflict, typing } of taken) adopted.set(updateKey(conflict.id), typing);
+    const redundant = adopted.size > 0 ? notedAs('redundant', space.id).split('\n') : [];
+    for (const key of redundant) adopted.delete(key);
     const refused = [...adopted.values()].reduce(followedBy, UNTOUCHED);
     const layers: Layers = { row, initial, refused, own };
     const shown = shownBy(form, layers);
@@ -154,7 +157,8 @@ export function openDraft(
     const isSame = last?.from.every((part, at) => part === from[at]);
     if (last && isSame && sameResult(last.draft.row, row)) return last.draft;
     const { values, clashes, refused, changed, taken, call } = look(row);
-    const hasOnlyCopy = adopted.size > taken.length;
+    const listed = new Set(taken.map(({ conflict }) => updateKey(conflict.id)));
+    const hasOnlyCopy = [...adopted.keys()].some((key) => !listed.has(key));
     const hasTyping = changed.some((field) => hasOnlyCopy || Object.hasOwn(own.to, field));
     const unsaved = hasTyping ? pick(values, changed) : undefined;
     const problems = problemsOf(form, call);

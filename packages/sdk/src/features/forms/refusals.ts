@@ -8,9 +8,10 @@ import type { Replica } from '../../api/replica.js';
 import type { PendingUpdate, Space } from '../../api/space.js';
 import type { AppDefinition } from '../../model/index.js';
 import { explain } from '../../protocol/data/explain.js';
+import { conflictsMax } from '../../protocol/data/limits.js';
 import { withCure } from '../../protocol/data/with-cure.js';
 import { OxbowError, updateKey } from '../../protocol/index.js';
-import { hiddenIn, onHidden, setHiddenIn } from './drivers/hidden-keys.js';
+import { noteAs, notedAs, onNoted, tellOfNotes } from './drivers/noted-keys.js';
 import { isEditOfRow } from './machine/edits.js';
 import {
   isRepeatable, kindOfConflict, kindOfPending, type RefusalKind, type SpaceStanding,
@@ -94,7 +95,10 @@ export function watchRefusals(
   function retry(chosen: readonly Refusal[]): void {
     const cure = explain('Retry only the refusals that have `canRetry`.');
     mustAll(chosen, ({ canRetry }) => canRetry, cure);
-    const all = readConflicts().map((conflict) => ({ conflict, ...ofConflict(conflict, options) }));
+    const redundant = new Set(notedAs('redundant', space.id).split('\n'));
+    const all = readConflicts()
+      .map((conflict) => ({ conflict, ...ofConflict(conflict, options) }))
+      .filter(({ key }) => !redundant.has(key));
     const wanted = new Set([...chosen.map(({ key }) => key), ...chosen.flatMap(tiesOf)]);
     for (const one of all) {
       if (wanted.has(one.key) || tiesOf(one).some((tie) => wanted.has(tie))) one.conflict.retry();
@@ -113,16 +117,18 @@ export function watchRefusals(
   function hide(chosen: readonly Refusal[]): void {
     const cure = explain("Hide only refusals of the kind 'pending'.");
     mustAll(chosen, ({ kind }) => kind === 'pending', cure);
-    const hidden = new Set([...hiddenIn(space.id).split('\n'), ...chosen.map(({ key }) => key)]);
+    const hidden = new Set(notedAs('hidden', space.id).split('\n'));
+    for (const { key } of chosen) hidden.add(key);
     const stillPending = readPending().map(({ id }) => updateKey(id));
-    setHiddenIn(space.id, stillPending.filter((key) => hidden.has(key)));
+    noteAs('hidden', space.id, stillPending.filter((key) => hidden.has(key)));
+    tellOfNotes();
   }
 
   function get(): Refusals {
     const conflicts = readConflicts();
     const pending = readPending();
     const standing = whileOpen(space, () => standingOf(replica, space), undefined);
-    const hidden = hiddenIn(space.id);
+    const hidden = notedAs('hidden', space.id);
     if (typed?.of !== conflicts) typed = { of: conflicts, list: typingOf(conflicts, options) };
     const { list: typings } = typed;
     const redundant = whileOpen(space, () => redundantIn(space, typings), []);
@@ -133,7 +139,7 @@ export function watchRefusals(
 
     const hiddenKeys = new Set(hidden.split('\n'));
     const redundantKeys = new Set(redundant);
-    const supersededKeys = supersededIn(typings);
+    const supersededKeys = supersededIn(typings.filter(({ key }) => !redundantKeys.has(key)));
     const list = [
       ...conflicts.map((conflict): Refusal => {
         const one = ofConflict(conflict, options);
@@ -153,7 +159,7 @@ export function watchRefusals(
 
   function subscribe(fn: () => void): () => void {
     const ofHealth = () => [space.health.subscribe(fn), replica.health.subscribe(fn)];
-    const stops = [...onChangeOf(space, fn), ...whileOpen(space, ofHealth, []), onHidden(fn)];
+    const stops = [...onChangeOf(space, fn), ...whileOpen(space, ofHealth, []), onNoted(fn)];
     return () => stops.forEach((stop) => stop());
   }
 
@@ -203,16 +209,23 @@ function typingOf(conflicts: readonly Conflict[], options: RefusalOptions): Refu
 }
 
 /**
- * Returns the keys of the changes whose typing is in their row. A row's changes count only all
- * together, because one that takes back an earlier one must stay with it.
+ * Returns the keys of the changes whose typing is or has been in their committed row, and notes the
+ * new ones, so that a later edit of the row doesn't make them unsaved again. A row's other changes
+ * count only all together, because one that takes back an earlier one must stay with it.
  */
 function redundantIn(space: Space<AppDefinition>, typings: readonly RefusedTyping[]): string[] {
   if (typings.length === 0) return [];
-  const unsavedRows = new Set(space.query((tx) => typings
+  const noted = new Set(notedAs('redundant', space.id).split('\n'));
+  const open = typings.filter(({ key }) => !noted.has(key));
+  const unsavedRows = new Set(space.query((tx) => open
     // reason: the forms are those of this space's app.
     .filter((typing) => !isInRow(typing, typing.form.row(tx as never, typing.id)))
-    .map(({ id }) => id)));
-  return typings.filter(({ id }) => !unsavedRows.has(id)).map(({ key }) => key);
+    .map(({ id }) => id), { view: 'committed' }));
+  const found = open.filter(({ id }) => !unsavedRows.has(id));
+  for (const { key } of found) noted.add(key);
+  // Keys that this tab doesn't list stay, because it may be behind another tab.
+  if (found.length > 0) noteAs('redundant', space.id, [...noted].slice(-conflictsMax));
+  return typings.map(({ key }) => key).filter((key) => noted.has(key));
 }
 
 function supersededIn(typings: readonly RefusedTyping[]): Set<string> {

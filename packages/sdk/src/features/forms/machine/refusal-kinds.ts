@@ -5,7 +5,7 @@ import type { FinalOutcome } from '../../../replica/outcomes/conflict.js';
  * What has become of a change. The first seven kinds are conflicts, which the server has decided:
  *
  * - `rejected`: it was not saved.
- * - `redundant`: it was rejected, but the row has all its typing, as after a retry in two tabs.
+ * - `redundant`: it was rejected, but another change has put all its typing into the row.
  * - `merged`: the mutation's `merge` ran instead, so a part of it may be missing.
  * - `alternative`: it was saved with one of its alternatives.
  * - `rolled-back`: it was saved, but a restore has lost it.
