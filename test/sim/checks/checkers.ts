@@ -16,6 +16,7 @@ import { TRANSACTED_TABLE } from '../../../packages/sdk/src/model/run/transact.j
 import { partsWaitMs } from '../../../packages/sdk/src/features/multi-space/machine/commits-together.js';
 import { erasureEntry, SPACE_DELETED, type Erasure } from '../../../packages/server/src/space/store/erasure.js';
 import { IMPORT_TABLE } from '../../../packages/server/src/space/import-mark.js';
+import { standInFor } from '../../../packages/server/src/space/ledger/unproved-ids.js';
 import { SERVER_REPLICA } from '../../../packages/server/src/space/running/migrate.js';
 import { OVERTAKEN_TABLE } from '../../../packages/server/src/space/shown/overtaken.js';
 import { FILES } from '../../../packages/server/src/space/space-files.js';
@@ -677,7 +678,8 @@ export function checkCounters(truth: Truth, rows: RowsByTable): void {
     // An addition may be committed a second time under another id, and an update may be undone a
     // second time. The second commit changes nothing, so do not count it.
     const { at, formerly = entry.id, needs } = entry.body;
-    const firsts = [`${updateKey(formerly)} ${at}`];
+    // A commit may name the stand-in for its first id (unproved-ids.ts).
+    const firsts = [formerly, standInFor(formerly)].map((first) => `${updateKey(first)} ${at}`);
     if (needs?.undoes) firsts.push(`undo of ${updateKey(needs.undoes)}`);
     if (changesNothing(entry) && firsts.some((first) => counted.has(first))) continue;
     for (const first of firsts) counted.add(first);
