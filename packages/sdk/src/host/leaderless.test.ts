@@ -111,6 +111,20 @@ describe('a client whose node reaches no leader for a space', () => {
     expect([...seen]).toEqual(['false true']);
   });
 
+  it('is not online in another space whose refusal it misses each time, because it moves first', () => {
+    const { clock, nodes, quay } = cluster(7);
+    for (const node of nodes) {
+      node.loseLeader('hall');
+      node.electing.add('quay');
+    }
+    clock.pass(3 * limits.resumeMs);
+    expect(quay.health.online).toBe(false);
+
+    for (const node of nodes) node.electing.clear();
+    clock.pass(2 * limits.resumeMs);
+    expect(quay.health.online).toBe(true);
+  });
+
   it('does not swing between two nodes that each serve one of its spaces', () => {
     const { clock, nodes, dialled } = cluster(2);
     nodes.forEach((node, i) => node.loseLeader(i === 0 ? 'hall' : 'quay'));

@@ -124,6 +124,8 @@ export class TestServer {
   refuseOpen: ((space: SpaceId) => { code: string; message: string } | undefined) | undefined;
   /** See `loseLeader`. */
   readonly leaderless = new Set<string>();
+  /** The spaces for which a client gets no answer, as while the node waits for an election. */
+  readonly electing = new Set<string>();
 
   constructor(app: AppDefinition) {
     this.#app = app;
@@ -254,6 +256,7 @@ export class TestServer {
     const exchanges: LinkExchanges = new LinkExchanges({
       send: (frame) => link.send(frame),
       wanted: (space) => {
+        if (this.electing.has(space)) return;
         if (this.leaderless.has(space)) return exchanges.refuse(space, 'not-leader', 'No leader.', 500);
         const denial = this.#denied.get(space);
         if (denial !== undefined) return exchanges.refuseWith({ space, code: denial, message: 'No right.', history: this.history });

@@ -422,11 +422,16 @@ export class Session {
     }
   }
 
-  /** The server has refused a space in `leaderless` once more. Another server may do better. */
-  maybeMove(now: number, isAnyServed: boolean): void {
+  /**
+   * The server has refused a space in `leaderless` once more. Another server may do better. Returns
+   * true if the link has ended.
+   */
+  maybeMove(now: number, isAnyServed: boolean): boolean {
     const state = this.#state;
-    if (state.kind !== 'live' || !this.#addresses.shouldMove(now, state.sinceMs, isAnyServed)) return;
-    this.#lost('a space has no leader there', now);
+    const moves = state.kind === 'live'
+      && this.#addresses.shouldMove(now, state.sinceMs, isAnyServed);
+    if (moves) this.#lost('a space has no leader there', now);
+    return moves;
   }
 
   /** Ends the link for a reason on our side, and connects again after a pause. */

@@ -84,7 +84,7 @@ export interface Connection {
   renew?(now: number): void;
   /** See `Session`. */
   readonly leaderless?: Map<SpaceId, Stall>;
-  maybeMove?(now: number, isAnyServed: boolean): void;
+  maybeMove?(now: number, isAnyServed: boolean): boolean;
 }
 
 /** A message about a space that has arrived. */
@@ -552,8 +552,14 @@ export class SyncLink {
 
   #onLeaderless(space: SpaceId, refusal: Stall): void {
     this.session.leaderless?.set(space, refusal);
-    const isAnyServed = [...this.#talks.values()].some((talk) => !talk.refusal || talk.isDeaf);
-    this.session.maybeMove?.(this.#nowMs, isAnyServed);
+    const talks = [...this.#talks.values()];
+    const isAnyServed = talks.some((talk) => !talk.refusal || talk.isDeaf);
+    // A move cuts off the refusals of the other spaces that wait here for their leader.
+    const unanswered = talks.filter((talk) =>
+      !talk.theirs && !talk.refusal && !this.#queued.has(talk.space.space));
+    if (!this.session.maybeMove?.(this.#nowMs, isAnyServed)) return;
+    for (const talk of unanswered) this.session.leaderless?.set(talk.space.space, refusal);
+    this.#owner.onHealth();
   }
 
   /** Notes why the space is not exchanged, and asks the peer again after a while. */
