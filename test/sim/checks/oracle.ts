@@ -82,9 +82,10 @@ export function checkViews(
       const isSettled = settled !== undefined && settled.csn <= space.head.csn
         && (space.wasOurs(of.replica) || space.settledSeq(of.replica) > 0);
       const found = isSettled ? settled.outcome : replayedOutcomes.get(key);
-      if (found?.kind === 'rejected') return 'refused';
       // If the replica has forgotten the outcome, the undo stays as it was shown.
       const isKnown = !isSettled || space.insides.state.refusals.standingOf(of) !== 'unknown';
+      const staysAsShown = !isKnown && own && update.needs?.undoes !== undefined;
+      if (found?.kind === 'rejected' && !staysAsShown) return 'refused';
       return isKnown && isOutdatedBy(update.needs, of, found) ? 'changed' : 'stands';
     };
     // The replica may have forgotten the outcome of the other update, since it does not remember
