@@ -299,6 +299,37 @@ describe('a space that a server has open', () => {
     expect(entryOf(actor.intake(needing(2, 8), BOB, 10)).outcome).toEqual({ kind: 'applied' });
   });
 
+  describe('an update that depends on one whose number a copy has used', () => {
+    const first = { replica: replicaOf('r0'), seq: 1 };
+    const ofCopy = updateOf(first.replica, 1, { at: 7 });
+    const ofCopyReissued = updateOf(ANN.replica, 1, { formerly: first, at: 7 });
+    const needed = updateOf(ANN.replica, 1, { formerly: first, at: 5 });
+    const unknown = { kind: 'rejected', code: 'dependency-unknown', detail: first };
+
+    function outcomeAfter(...earlier: readonly Update[]) {
+      const actor = actorOf();
+      for (const update of earlier) entryOf(actor.intake(update, { ...ANN, replica: update.id.replica }, 10));
+      const dependent = updateOf(BOB.replica, 1, {
+        context: { csn: 0, vector: {}, seen: [{ ...first, at: needed.at }] },
+        needs: { policy: 'reject', seqs: { [first.replica]: [first.seq] } },
+      });
+      return entryOf(actor.intake(dependent, BOB, 10)).outcome;
+    }
+
+    it('is rejected if only the update of the copy has arrived', () => {
+      expect(outcomeAfter(ofCopy)).toEqual(unknown);
+      expect(outcomeAfter(ofCopyReissued)).toEqual(unknown);
+    });
+
+    it('is rejected if the update of the copy was applied, and the needed one was not', () => {
+      expect(outcomeAfter(ofCopy, { ...needed, name: 'throws' })).toEqual(unknown);
+    });
+
+    it('is applied if both were', () => {
+      expect(outcomeAfter(ofCopy, needed)).toEqual({ kind: 'applied' });
+    });
+  });
+
   it('lets updates of a newer app version wait, and rejects those that no version knows', () => {
     const actor = actorOf();
     const reasons = [{ app: 3, name: 'new' }, { version: 2 }, { app: 2, name: 'gone' }].map((more) =>

@@ -924,7 +924,8 @@ export class SpaceActor {
   ): Standing | undefined {
     if (!this.#repeats.has(id, id.at)) return undefined;
     const standing = this.#refusals.standingOf(id, neededBy?.needs);
-    return standing === 'unknown' ? this.#outcomes.standingOf(id, neededBy) : standing;
+    const found = standing === 'unknown' ? this.#outcomes.standingOf(id, neededBy) : standing;
+    return neededBy && this.#review.mayBeOfAnother(id, found, neededBy) ? 'unknown' : found;
   }
 
   /** See `Repeats.proves`. */

@@ -7,9 +7,10 @@
 import {
   hashOfRows, isCoordination, isSameOutcome, isShownTable, remarkKey, wasCommittedIn, type Remark,
 } from '@oxbow/sdk/internal';
-import { OUTCOME_TABLE, type AppDefinition, type Reader, type ReadSet } from '@oxbow/sdk/model';
+import { OUTCOME_TABLE } from '@oxbow/sdk/model';
+import type { AppDefinition, Reader, ReadSet, Standing } from '@oxbow/sdk/model';
 import { calledAt, invariant, isOfKey, isRecoveringHistory } from '@oxbow/sdk/protocol';
-import type { CommitEntry, Effect, Row, SpaceId, Update } from '@oxbow/sdk/protocol';
+import type { CommitEntry, Effect, Row, SpaceId, Update, UpdateId } from '@oxbow/sdk/protocol';
 import type { Made, Visit } from '../transactions/message.js';
 import { instead, rejected, TOO_LATE, type Decision } from './decision.js';
 import type { Author } from './ledger/author.js';
@@ -28,7 +29,7 @@ interface ReviewParts {
   readonly rows: Reader;
   readonly recovered: RecoveredRow | undefined;
   readonly peers: AwaitedPeers;
-  readonly repeats: Pick<Repeats, 'proves'>;
+  readonly repeats: Pick<Repeats, 'proves' | 'reissuedOutcomes'>;
   readonly nextCsn: () => number;
 }
 
@@ -72,14 +73,33 @@ export class Review {
     }
     // A copy of a device may have used the number of an update that the author had seen. Then
     // nobody waits for that update, although it can still come.
-    const named = (seen ?? []).filter((one) => !this.#parts.repeats.proves(one))
-      .map(({ replica, seq }): Position => [replica, seq]);
+    const named = this.#unprovedIn(update);
     const unproved = furthest([...this.#inherited(update), ...named]);
     const decision = this.#compared(update, { isEarly, unproved }, given, now);
     const isNews = (formerly ? unproved : named).length > 0;
     if (!isNews || !isOfKey(id.replica) || given.isUnentitled === true) return decision;
     const csn = this.#parts.nextCsn();
     return adding(decision, this.#overtaken.bequeathing(id.replica, unproved, csn, now));
+  }
+
+  /**
+   * True if `standing`, which was found by the id `needed`, may be that of another update than the
+   * one on which the author has built, because a copy of its device has used the same number.
+   */
+  mayBeOfAnother(needed: UpdateId, standing: Standing, update: Update): boolean {
+    if (needed.replica === update.id.replica) return false;
+    const includesNeeded = ([replica, seq]: Position): boolean =>
+      replica === needed.replica && seq >= needed.seq;
+    if ([...this.#inherited(update), ...this.#unprovedIn(update)].some(includesNeeded)) return true;
+    const { seen = [] } = update.context;
+    const wasPending = seen.some(({ replica, seq }) => includesNeeded([replica, seq]));
+    return wasPending && this.#parts.repeats.reissuedOutcomes(needed)
+      .some(({ kind }) => (kind === 'rejected') !== (standing === 'refused'));
+  }
+
+  #unprovedIn({ context: { seen = [] } }: Update): Position[] {
+    return seen.filter((one) => !this.#parts.repeats.proves(one))
+      .map(({ replica, seq }) => [replica, seq]);
   }
 
   /** The context of a reissued update is newer than what its author knew. */

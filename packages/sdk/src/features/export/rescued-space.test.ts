@@ -87,6 +87,23 @@ describe('a file is sent completely', () => {
     expect(committedBy(reader)).toEqual(['1', '2', '3']);
   });
 
+  test('and names the time of a needed update that only seems to be settled', () => {
+    const server = new Primary(shelfApp);
+    server.receive([foreign(['r', 1, 1], put('copy 1')), foreign(['r', 2, 2], put('copy 2'))]);
+    while (server.commit(0));
+    const reader = new OneSpace(shelfApp);
+    reader.space.receiveBase(server.base());
+    const needed = { ...foreign(['r', 1, 1], put('1')), at: 41 };
+    const needs = { policy: 'reject', seqs: { r: [1] } } as const;
+    const dependent = { ...foreign(['r', 2, 2], put('2')), at: 42, needs };
+
+    takeUnsynced(fileWith([needed, dependent]), reader.space);
+
+    expect(reader.space.tentative).toMatchObject([
+      { formerly: dependent.id, needs, context: { seen: [{ ...needed.id, at: 41 }] } },
+    ]);
+  });
+
   test('although a bundle has shown its last update on top of another one', () => {
     const { other, reader } = afterPowerFailure();
     reader.space.receiveUpdates(other.space.tentative);

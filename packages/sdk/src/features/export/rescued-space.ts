@@ -3,8 +3,9 @@
  * so that the simulation can use them, too.
  */
 import { isNewer } from '../../model/define/is-newer.js';
-import type { AppDefinition } from '../../model/index.js';
+import { neededBy, type AppDefinition } from '../../model/index.js';
 import type { OwnInFile, SignedPart } from '../peers/machine/signed-file.js';
+import { awaitedMax } from '../../protocol/data/limits.js';
 import { readBundle, updatesIn, writeBundle } from '../../protocol/exchange/bundle.js';
 import {
   decodeUpdate, OxbowError, profileOf, realHistory, updateKey,
@@ -98,8 +99,25 @@ function adoptUnknown<A extends AppDefinition>(
   const unknown = updates.filter((update) => !new CarriedUpdate(update, replica).isKnown);
   if (unknown.length === 0) return;
   mustHaveRoom(replica.insides.state, unknown.length);
-  replica.adopt(unknown);
+  const adopted = new Set(unknown);
+  const left = new Map(updates.filter((update) => !adopted.has(update))
+    .map((update) => [updateKey(update.id), update]));
+  replica.adopt(unknown.map((update) => withTimesOfNeeded(update, left)));
   toLeaderTab(replica);
+}
+
+/**
+ * The updates that are `left` in the file may only seem to be settled, because a copy has used
+ * their numbers. So an update that needs them names their times, which the server compares.
+ */
+function withTimesOfNeeded(update: Update, left: ReadonlyMap<string, Update>): Update {
+  const { needs, context } = update;
+  const needed = (needs ? [...neededBy(needs)] : []).flatMap((id) => left.get(updateKey(id)) ?? []);
+  if (needed.length === 0) return update;
+  const named = needed.map(({ id, formerly = id, at }) => ({ ...formerly, at }));
+  const lastOfEach = new Map(named.map((one) => [one.replica, one]));
+  const seen = [...lastOfEach.values(), ...context.seen ?? []].slice(0, awaitedMax);
+  return { ...update, context: { ...context, seen } };
 }
 
 /**

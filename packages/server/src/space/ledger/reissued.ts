@@ -85,6 +85,11 @@ export class Reissued {
     return this.#originalsOf(id).some((one) => one.at === at);
   }
 
+  /** The results of all updates with this first id whose users count. */
+  outcomesOf(first: UpdateId, counts: (user: string | null) => boolean): Outcome[] {
+    return this.#settled.of(updateKey(first)).filter(({ user }) => counts(user)).map(told);
+  }
+
   /** Returns true if another user has committed the update with this first id. */
   isAnothers(first: UpdateId, user: string | null): boolean {
     return this.#settled.of(updateKey(first)).some((one) => one.user !== user);

@@ -70,6 +70,13 @@ export class Repeats {
       || this.#reissued.hasOriginal(seen, at);
   }
 
+  /** The outcomes of the updates that its owner has committed with this first id and a new one. */
+  reissuedOutcomes(first: UpdateId): readonly Outcome[] {
+    const { ledger } = this.#parts;
+    return [first, standInFor(first)].flatMap((id) =>
+      this.#reissued.outcomesOf(id, (user) => !ledger.isAnothers(first.replica, user)));
+  }
+
   /** True if the update with this first id is committed, or a later one of its replica. */
   hasReached(first: UpdateId): boolean {
     return this.#isUsed(first) || [first, standInFor(first)]
