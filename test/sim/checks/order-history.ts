@@ -75,7 +75,12 @@ export class OrderHistory {
   /** Call this when a read begins, and call the result when the client gets its answer. */
   read(client: string): (shown: Shown) => void {
     const askedAt = this.#events.next();
-    return (shown) => this.#reads.push({ ...shown, client, askedAt, answeredAt: this.#events.next() });
+    return (shown) => {
+      // A primary can't show the commits that its disk has confirmed and then lost.
+      const showsAllThatIsLeft = shown.csn >= (shown.history.csnAfterPowerLoss ?? Infinity);
+      const answeredAt = this.#events.next();
+      this.#reads.push({ ...shown, client, askedAt: showsAllThatIsLeft ? -1 : askedAt, answeredAt });
+    };
   }
 
   /** For each commit whose author is known: when the update was made, and when it was reported. */

@@ -140,9 +140,14 @@ export class Histories {
   }
 
   /** Call this when the database of a history has lost its last writes. */
-  shortened(history: string): void {
+  shortened(history: string, csnOnDisk: (space: string) => number): void {
     const known = this.#all.get(history);
-    if (known !== undefined) known.isShortened = true;
+    if (known === undefined) return;
+    known.isShortened = true;
+    for (const [space, truth] of known.truths) {
+      const csn = csnOnDisk(space);
+      if (csn < truth.entries.length) truth.csnAfterPowerLoss = csn;
+    }
   }
 
   /**

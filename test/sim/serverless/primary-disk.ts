@@ -108,7 +108,8 @@ export class PrimaryDisk {
   losePower(): void {
     this.disk.losePower();
     this.#history = this.#place?.history;
-    if (this.#history !== undefined) this.#histories.shortened(this.#history);
+    if (this.#history === undefined) return;
+    this.#histories.shortened(this.#history, (space) => this.#stored(space)?.head.csn ?? 0);
   }
 
   #wouldFork(ops: readonly StoreOp[]): boolean {
