@@ -18,3 +18,4 @@ export const ORIGIN =
 export const DATA = process.env.DATA || '.data';
 export const BACKUPS = process.env.BACKUPS || '.backups';
 export const BACKUPS_KEPT = process.env.BACKUPS_KEPT || '14';
+export const { OPERATOR_EMAIL } = process.env;

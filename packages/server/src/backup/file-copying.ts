@@ -70,29 +70,49 @@ export async function* readFile<F extends Pick<PlacedFile, 'id'>>(
 }
 
 /**
- * Goes on if one file fails, so that it cannot keep all others out of a backup. Errors: that of
- * `task`, if it fails again and again for other reasons than a missing piece.
+ * Goes on if a file is missing or damaged (`file-missing`), and stops at any other error. A file
+ * that cannot be read or written is not missing, and an operator who took it for that would give
+ * it up.
  */
 export async function forAllFiles<F>(
   files: readonly F[], task: (file: F) => Promise<'kept' | 'copied'>,
 ): Promise<FilesCopied<F>> {
   const counts = { kept: 0, copied: 0 };
   const missing: { file: F; why: string }[] = [];
-  let failures: unknown[] = [];
+  // The error is thrown only when no task writes any more.
+  const failures: unknown[] = [];
   await inParallel(files, async (file) => {
-    if (failures.length >= FAILURES_MAX) return;
+    if (failures.length > 0) return;
     try {
       const outcome = await task(file);
       counts[outcome] += 1;
-      if (outcome === 'copied' && failures.length < FAILURES_MAX) failures = [];
     } catch (error) {
-      if (!(error instanceof OxbowError)) throw error;
-      if (error.code !== 'file-missing') failures.push(error);
-      missing.push({ file, why: error.message });
+      const isMissing = error instanceof OxbowError && error.code === 'file-missing';
+      if (isMissing) missing.push({ file, why: error.message });
+      else failures.push(error);
     }
   });
-  if (failures.length >= FAILURES_MAX) throw failures[0];
+  if (failures.length > 0) throw failures[0];
   return { ...counts, missing };
+}
+
+/**
+ * Reports a file that the server cannot read as missing, with the cause, so that one bad sector
+ * cannot keep all other files out of a backup. The backup does lack that file.
+ */
+export function skippingUnreadable(source: PieceSource): PieceSource {
+  let failuresInRow = 0;
+  return async (file, piece) => {
+    try {
+      const bytes = await source(file, piece);
+      failuresInRow = 0;
+      return bytes;
+    } catch (cause) {
+      failuresInRow += 1;
+      if (!(cause instanceof OxbowError) || failuresInRow >= FAILURES_MAX) throw cause;
+      throw new OxbowError('file-missing', `It could not be read. ${cause.message}`, { cause });
+    }
+  };
 }
 
 /** Returns how many folders it has deleted. Errors: those of the store. */

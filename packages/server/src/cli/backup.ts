@@ -3,7 +3,7 @@ import { Command } from 'commander';
 import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
 import { backupData, restoreData, UNCLEAN, withStoppedStore } from '../backup/backup-data.js';
 import {
-  backupBytes, backupName, BackupReader, saveBackup, verifyBackup,
+  backupBytes, backupName, BackupReader, saveBackup,
   type BackupInput, type BackupReport, type SavedBackup,
 } from '../backup/backup-file.js';
 import { sourceOf } from '../backup/file-copying.js';
@@ -16,18 +16,18 @@ import { readDatabaseUrl, type DatabaseUrl } from '../engine/postgres/sql/url.js
 import type { StateExport } from '../snapshots/state-transfer.js';
 import type { Place } from './space-place.js';
 import { S3Store } from '../drivers/files/s3-store.js';
-import { folderKey } from '../files/chunk-store.js';
 import { timeLimits } from '../time/limits.js';
-import { readNode, URL_FLAG, type NodeFlags } from './asking/ask-node.js';
+import { URL_FLAG, type NodeFlags } from './asking/ask-node.js';
 import { databaseOf, withDatabaseOptions, type DatabaseFlags } from './asking/database-flags.js';
+import { fetchBackup } from './asking/fetch-backup.js';
 import {
-  openFolder, pruneFiles, restoreFiles, saveFiles, verifyFiles,
+  checkRows, openFolder, pruneFiles, restoreFiles, saveFiles, verifyFiles,
 } from './files/backup-files.js';
 import { dataSources, nodeSource } from './files/sources.js';
 import { folderOption, withStore, withStoreOptions, type StoreFlags } from './files/store-flags.js';
 import { AT_FLAG, AT_HELP, readMoment } from './moment.js';
 import { complain, say } from './program/terminal.js';
-import { withProgress } from './program/progress.js';
+import { BACKUP_STEPS, withProgress } from './program/progress.js';
 import { HOLD_HELP, HOLD_NOTE, recoveryModeIn, type RecoverFlags } from './recovery.js';
 
 interface BackupFlags extends DatabaseFlags, StoreFlags {
@@ -50,7 +50,6 @@ interface RestoreFlags extends RecoverFlags, DatabaseFlags, StoreFlags {
 
 /** In place of a path: standard input or output. */
 const PIPE = '-';
-const BACKUP_STEPS = { waiting: 'Taking the snapshot', writing: 'Writing', reading: 'Checking' };
 const RESTORE_STEPS = { waiting: 'Restoring' };
 const ROLLED_BACK_NOTE = 'The work that devices have done since the backup is rolled back. If you want it back, restore ' +
   'again with --recover before any device connects.\nOtherwise, take a new backup now, so that a later recovery leaves ' +
@@ -107,7 +106,8 @@ function restore(flags: RestoreFlags): Promise<void> {
     if (flags.filesOnly === true && recoveryModeIn(flags) !== undefined) {
       throw new OxbowError('config-invalid', 'Cannot recover with --files-only, which restores no rows. Use `oxbow accept --recover`.');
     }
-    const report = await (flags.filesOnly === true ? checked(flags.from) : restoreState(flags));
+    const report = flags.filesOnly === true
+      ? await checkRows(inputOf(flags.from)) : await restoreState(flags);
     if (flags.recover === true) say('Devices will send their lost work again. Follow that with `oxbow recovery status`.');
     else if (flags.filesOnly !== true) say(ROLLED_BACK_NOTE);
     if (flags.hold === true) say(HOLD_NOTE);
@@ -115,7 +115,12 @@ function restore(flags: RestoreFlags): Promise<void> {
     const { files } = report;
     const isS3 = store instanceof S3Store;
     if (to !== undefined && (isWanted || (isS3 && files.length > 0))) {
-      say(await restoreFiles(files, folder, to));
+      const restored = await restoreFiles(files, folder, to).catch((error: unknown) => {
+        complain('The restore is not complete. Remove the cause below, and run the command again with --files-only, ' +
+          'and without --recover and --hold.');
+        throw error;
+      });
+      say(restored.sentence);
     } else if (files.length > 0) {
       complain(`The backup names ${files.length} files. Unless the server's store still has them, ` +
         'run this command again with --files-only and --files.');
@@ -149,25 +154,21 @@ async function restoreState(flags: RestoreFlags): Promise<BackupReport> {
   throw new OxbowError('config-invalid', 'Cannot restore: give either --data (a folder) or --engine (a database).');
 }
 
-const checked = (file: string): Promise<BackupReport> =>
-  withProgress({ waiting: 'Checking' }, (progress) => verifyBackup(inputOf(file), progress));
-
 async function verify(file: string, folder: string | undefined): Promise<void> {
-  const report = await checked(file);
+  const report = await checkRows(inputOf(file));
   const { files } = report;
   say(sentence(report));
   warnOfDamage(report);
-  if (folder !== undefined) say(await verifyFiles(files, openFolder(folder, { isMade: false })));
-  else if (files.length > 0) complain(`Its ${files.length} files were not checked. Give --files for that.`);
+  if (folder !== undefined) {
+    say((await verifyFiles(files, openFolder(folder, { isMade: false }))).sentence);
+  } else if (files.length > 0) {
+    complain(`Its ${files.length} files were not checked. Give --files for that.`);
+  }
 }
 
 async function prune(backups: readonly string[], folder: string | undefined): Promise<void> {
   if (folder === undefined) throw new OxbowError('config-invalid', 'Cannot prune: name the folder with --files.');
-  const needed = new Set<string>();
-  for (const path of backups) {
-    for (const file of (await checked(path)).files) needed.add(folderKey(file));
-  }
-  say(await pruneFiles(needed, folder, backups));
+  say(await pruneFiles(folder, backups.map(inputOf)));
 }
 
 /** The variables of a node's container may name a schema, although `--url` or `--data` is given. */
@@ -195,7 +196,7 @@ async function backup(flags: BackupFlags): Promise<void> {
     const sources = url !== undefined ? [nodeSource({ ...flags, url })]
       : store !== undefined ? [sourceOf(store)] : data !== undefined ? dataSources(data) : [];
     const { files } = await backupState(flags);
-    (flags.to === PIPE ? complain : say)(await saveFiles(files, sources, folder));
+    (flags.to === PIPE ? complain : say)((await saveFiles(files, sources, folder)).sentence);
   });
 }
 
@@ -251,17 +252,6 @@ function tell({ path, report }: SavedBackup): BackupReport {
   if (report.caution !== undefined) process.exitCode = EXIT_CAREFUL;
   warnOfDamage(report);
   return report;
-}
-
-/** Errors: `backup-failed`, and those of the server, such as `backup-incomplete`. */
-async function fetchBackup(node: NodeFlags, query: string): Promise<AsyncIterable<Uint8Array>> {
-  try {
-    return await readNode(node, { path: `/cluster/backup${query}`, waitMs: Infinity });
-  } catch (cause) {
-    // No node has answered. Released programs know only one code for that.
-    const isAway = cause instanceof OxbowError && ['node-unreachable', 'not-found'].includes(cause.code);
-    throw isAway ? new OxbowError('backup-failed', cause.message, { cause: cause.cause }) : cause;
-  }
 }
 
 /** An older server ignores the query and sends the present. The first line shows that. */

@@ -22,7 +22,9 @@ export function withVariables(command: Command): Command {
 }
 
 /** These flags confirm a loss of data. One variable must not confirm it for all commands. */
-const CONFIRMATIONS = ['yes', 'force', 'accept', 'into-deleted', 'unchecked', 'all'];
+const CONFIRMATIONS = [
+  'yes', 'force', 'accept', 'into-deleted', 'unchecked', 'all', 'accept-damage', 'without-recovery',
+];
 
 function variableOf(command: Command, option: Option): string {
   if (option.envVar !== undefined) return option.envVar;

@@ -7,6 +7,7 @@ import { errorMessage, OxbowError } from '@oxbow/sdk/protocol';
 import { addPeersKey } from '../drivers/peers/peers-file.js';
 import { SERVER_VERSION } from '../host/version.js';
 import { acceptCommand } from './accept.js';
+import { appCommand } from './app/app-command.js';
 import { backupCommand, restoreCommand } from './backup.js';
 import type { CheckFlags } from './check.js';
 import { clusterCommand } from './cluster.js';
@@ -31,6 +32,7 @@ export const oxbowCommand = (): Command => withVariables(withPaths(new Command('
   .addCommand(serveCommand()).addCommand(devCommand()).addCommand(checkCommand())
   .addCommand(tokenCommand())
   .addCommand(backupCommand()).addCommand(restoreCommand()).addCommand(acceptCommand())
+  .addCommand(appCommand())
   .addCommand(clusterCommand()).addCommand(spaceCommand()).addCommand(engineCommand())
   .addCommand(recoveryCommand()).addCommand(compactCommand())
   .addCommand(filesCommand()).addCommand(reauthorizeCommand()).addCommand(peersKeyCommand())

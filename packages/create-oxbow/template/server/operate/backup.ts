@@ -1,116 +1,76 @@
-/**
- * `npm run backup` saves the rows, files, accounts and secrets. A backup gets its name only once it
- * has been read back, and older ones are deleted only after that.
- */
-import * as fs from 'node:fs';
-import { rm } from 'node:fs/promises';
+/** `npm run backup` runs `oxbow app backup`, and sends the operator an email if that fails. */
+import { mkdirSync, statSync } from 'node:fs';
+import { hostname } from 'node:os';
 import { join } from 'node:path';
 import Sqlite from 'libsql';
-import { ACCOUNTS, ADMIN_TOKEN_FILE, RESTORE_MARK, SECRET_FILE, SYNC } from '../data-folder.ts';
+import { createTransport } from 'nodemailer';
+import { ACCOUNTS } from '../data-folder.ts';
 import { tryLock } from '../folder-lock.ts';
 import { BACKUPS, BACKUPS_KEPT, DATA } from '../settings.ts';
-import {
-  ACCOUNT_FILES,
-  checkFolders,
-  DAMAGED,
-  FILES,
-  flush,
-  isWhole,
-  listBackups,
-  ROWS,
-  secretIn,
-  timeAsName,
-  verify,
-  writeChecksums,
-} from './backup-folder.ts';
-import { adminVariables, oxbow } from './oxbow.ts';
+import { MAIL_FROM, OPERATOR_EMAIL, ORIGIN, SMTP_URL } from '../settings.ts';
+import { APP_FLAGS, oxbow, TOKEN_SOURCE } from './oxbow.ts';
+
+const CAN_MAIL = Boolean(OPERATOR_EMAIL && SMTP_URL && MAIL_FROM);
+const MAILED_CHARS_MAX = 10_000;
 
 export async function backUp(): Promise<void> {
-  if (!/^[1-9]\d*$/.test(BACKUPS_KEPT)) throw new Error('Set BACKUPS_KEPT to 1 or more.');
-  checkFolders();
-  if (!fs.existsSync(join(DATA, ACCOUNTS))) {
-    throw new Error(`There is no data in ${DATA}. Set DATA to the folder that the app uses.`);
+  if (!CAN_MAIL) {
+    console.warn('To get an email if a backup fails, set OPERATOR_EMAIL, SMTP_URL and MAIL_FROM.');
   }
-  fs.mkdirSync(BACKUPS, { recursive: true });
-  if (!tryLock(BACKUPS, 'exclusive')) throw new Error('Another backup or a restore is running.');
-  const isAppStopped = tryLock(DATA, 'exclusive');
-  if ((!isAppStopped && !tryLock(DATA, 'shared')) || fs.existsSync(join(DATA, RESTORE_MARK))) {
-    throw new Error('A restore is running, or was interrupted. Finish it first.');
-  }
-  if (listBackups().length > 0 && backupsOfThisData().length === 0) {
-    throw new Error(
-      `The backups in ${BACKUPS} were made of other data than ${DATA} has now. If the data was ` +
-        'lost, run `npm run restore`. If you meant to start over, move those backups away.',
-    );
+  let errors = '';
+  function onErrors(text: string): void {
+    process.stderr.write(text);
+    errors = (errors + text).slice(-MAILED_CHARS_MAX);
   }
 
-  const unfinished = join(BACKUPS, 'unfinished');
-  let name = timeAsName();
   try {
-    await rm(unfinished, { recursive: true, force: true });
-    fs.mkdirSync(unfinished);
-    // The rows come first, so that each of their authors has an account in the backup.
-    const saved = await saveRows(unfinished, isAppStopped);
-    saveAccounts(unfinished);
-    const verified = await verify(unfinished);
-    if (saved === 'damaged' || verified === 'damaged') name += DAMAGED;
-    fs.renameSync(unfinished, join(BACKUPS, name));
-    flush(BACKUPS);
-  } finally {
-    await rm(unfinished, { recursive: true, force: true });
+    lockBackups();
+    const flags = [`--backups-kept=${BACKUPS_KEPT}`, `--admin-token-file=${TOKEN_SOURCE}`];
+    const result = await oxbow(['app', 'backup', ...flags, ...APP_FLAGS], { onErrors });
+    if (result === 'damaged') throw new Error('The backup is not complete.');
+  } catch (error) {
+    if (CAN_MAIL) await mailOperator(`${errors}\n${String(error)}`);
+    throw error;
   }
+}
 
-  await deleteOldBackups(name);
-  if (!isWhole(name)) {
-    throw new Error(
-      `${join(BACKUPS, name)} lacks what is listed above. No good backup was deleted.`,
-    );
+/** Keeps a backup from deleting an older one that another of these commands is reading. */
+export function lockBackups(): void {
+  // The app's user could not open a lock that another user, such as root, has created.
+  const owner = statSync(DATA, { throwIfNoEntry: false })?.uid;
+  if (owner !== undefined && process.getuid && owner !== process.getuid()) {
+    throw new Error(`Run it as the user who owns ${DATA}, whose ID is ${owner}.`);
   }
-  console.log(`Saved ${join(BACKUPS, name)}`);
+  mkdirSync(BACKUPS, { recursive: true });
+  if (!tryLock(BACKUPS, 'exclusive')) throw new Error('Another backup or a restore is running.');
 }
 
-function backupsOfThisData(): string[] {
-  return listBackups().filter((name) => secretIn(join(BACKUPS, name)) === secretIn(DATA));
-}
-
-function saveRows(backup: string, isAppStopped: boolean): Promise<'whole' | 'damaged'> {
-  const args = ['backup', '--to', join(backup, ROWS), '--files', FILES];
-  if (isAppStopped) return oxbow([...args, '--data', join(DATA, SYNC)], { isQuiet: true });
-  return oxbow(args, { variables: adminVariables(), isQuiet: true });
-}
-
-function saveAccounts(backup: string): void {
-  const database = new Sqlite(join(DATA, ACCOUNTS));
+/** A plain copy of a database that is in use could be corrupt. */
+export function saveAccounts(backup: string): void {
+  const file = join(DATA, ACCOUNTS);
+  // Opening a missing database would create an empty one.
+  statSync(file);
+  const database = new Sqlite(file);
   try {
     database.exec('pragma busy_timeout = 30000');
-    // A plain copy of a database that is in use could be corrupt.
     database.prepare('vacuum into ?').run(join(backup, ACCOUNTS));
   } finally {
     database.close();
   }
-  for (const name of [SECRET_FILE, ADMIN_TOKEN_FILE]) {
-    fs.copyFileSync(join(DATA, name), join(backup, name));
-  }
-  writeChecksums(backup);
-  for (const name of ACCOUNT_FILES) flush(join(backup, name));
-  flush(backup);
 }
 
-/** A damaged backup replaces only other damaged ones. `latest` stays even if the clock is wrong. */
-async function deleteOldBackups(latest: string): Promise<void> {
-  const others = backupsOfThisData().filter((name) => name !== latest);
-  const old = others.filter((name) => !isWhole(name));
-  if (isWhole(latest)) {
-    const newestFirst = others.filter(isWhole).reverse();
-    old.push(...newestFirst.slice(Number(BACKUPS_KEPT) - 1));
+async function mailOperator(report: string): Promise<void> {
+  const subject = `The backup of ${ORIGIN} has failed`;
+  const text = `\`npm run backup\` has failed on ${hostname()}:\n\n${report.trim()}\n`;
+  try {
+    await createTransport(SMTP_URL).sendMail({
+      from: MAIL_FROM,
+      to: OPERATOR_EMAIL,
+      subject,
+      text,
+    });
+    console.error(`An email about this was sent to ${OPERATOR_EMAIL}.`);
+  } catch (error) {
+    console.error(`The email to ${OPERATOR_EMAIL} was not sent. ${String(error)}`);
   }
-  for (const name of old) await rm(join(BACKUPS, name), { recursive: true });
-
-  const kept = listBackups().map((name) => join(BACKUPS, name, ROWS));
-  await oxbow(['backup', 'prune', ...kept, '--files', FILES], { isQuiet: true }).catch(() => {
-    throw new Error(
-      `${latest} is saved, but unused files could not be deleted, as printed above. If an older ` +
-        'backup is damaged, delete its folder.',
-    );
-  });
 }

@@ -19,6 +19,8 @@ export interface DataFolder {
   readonly sessionKey: string;
   /** Lets office.mjs read the team's calendar. */
   readonly officeToken: string;
+  /** Lets operate.mjs run the admin commands, unless ADMIN_TOKEN is set. */
+  readonly adminToken: string;
 }
 
 /** A crash or a full disk leaves the old file, and never half of the new one. */
@@ -46,6 +48,10 @@ function makePeersFile(path: string): void {
 
 export function openDataFolder(folder: string): DataFolder {
   mkdirSync(folder, { recursive: true, mode: 0o700 });
+  if (existsSync(join(folder, 'restore-unfinished')))
+    throw new Error('A restore is running, or was interrupted. Finish it first.');
+  // Backups compare this ID, to notice a calendar that has started on an empty folder.
+  secretIn(join(folder, 'data-id'));
   const peersFile = join(folder, 'peers.json');
   if (!existsSync(peersFile)) makePeersFile(peersFile);
   return {
@@ -53,7 +59,13 @@ export function openDataFolder(folder: string): DataFolder {
     peersFile,
     sessionKey: secretIn(join(folder, 'session-key')),
     officeToken: secretIn(join(folder, 'office-token')),
+    adminToken: secretIn(join(folder, 'admin-token')),
   };
+}
+
+/** Tells operate.mjs where the sync server listens for admin commands. */
+export function noteAdminUrl(folder: string, syncUrl: string): void {
+  replaceFile(join(folder, 'admin-url'), `http://${new URL(syncUrl).host}`);
 }
 
 interface PeersFile {

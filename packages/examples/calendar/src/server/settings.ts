@@ -8,7 +8,7 @@ import { isPublic } from './issuers.js';
 export const SETTING_NAMES = [
   'ORIGIN', 'OIDC_ISSUER', 'OIDC_CLIENT_ID', 'OIDC_CLIENT_SECRET', 'ALLOWED', 'ADMINS',
   'OIDC_TRUST_EMAIL',
-  'CALENDAR_NAME', 'DATA', 'HOST', 'PORT', 'ADMIN_TOKEN', 'ADMIN_PORT',
+  'CALENDAR_NAME', 'DATA', 'HOST', 'PORT', 'ADMIN_TOKEN', 'ADMIN_PORT', 'BACKUPS', 'BACKUPS_KEPT',
 ] as const;
 
 type SettingName = (typeof SETTING_NAMES)[number];

@@ -10,7 +10,7 @@ import { CALLBACK_PATH, FEED_PATH, SIGN_IN_PATH, TOKEN_PATH } from '../addresses
 import { calendar } from '../app.js';
 import { TEAM } from '../rights.js';
 import { guardedCalendar } from './app.js';
-import { openDataFolder, revokeRemoved } from './data-folder.js';
+import { noteAdminUrl, openDataFolder, revokeRemoved } from './data-folder.js';
 import { feedText } from './feeds.js';
 import { discover } from './provider.js';
 import type { Settings } from './settings.js';
@@ -67,7 +67,8 @@ export async function startCalendar(
   const sync = createServer({
     app: guardedCalendar,
     data: folder.sync,
-    ...(adminToken === undefined ? { port: 0 } : { port: adminPort, adminToken }),
+    ...(adminToken === undefined ? { port: 0, adminToken: folder.adminToken }
+      : { port: adminPort, adminToken }),
     auth: { authorize },
     backendToken,
     peers: { file: folder.peersFile },
@@ -77,6 +78,7 @@ export async function startCalendar(
     onFailure,
   });
   const { url } = await sync.listen();
+  noteAdminUrl(settings.data, url);
 
   const backend = await openReplica({
     app: calendar, user: 'backend', storage: memory(), sync: [server(url, { token: backendToken })],

@@ -8,10 +8,11 @@ import { ensureFolder } from '@oxbow/sdk/disk';
 import { errorMessage, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
 import { give, ownerOf } from '../../backup/backup-data.js';
 import {
-  called, copyFiles, deleteFolders, forAllFiles, readFile, sourceOf,
+  called, copyFiles, deleteFolders, forAllFiles, readFile, skippingUnreadable, sourceOf,
   type FilesCopied, type PieceSource,
 } from '../../backup/file-copying.js';
 import type { BackedUpFile } from '../../backup/backup-contents.js';
+import { verifyBackup, type BackupInput, type BackupReport } from '../../backup/backup-file.js';
 import { dataOfProcess, otherProcesses } from '../../drivers/disk/process-data.js';
 import { filesIn, FolderStore } from '../../drivers/files/folder-store.js';
 import { folderKey, type ChunkStore } from '../../files/chunk-store.js';
@@ -36,23 +37,36 @@ export function openFolder(path: string, { isMade }: { isMade: boolean }): Folde
   }
 }
 
-/** Each of these functions returns a sentence, and names the missing files on standard error. */
+/** The missing files have been named on standard error. */
+export interface FilesDone extends Pick<FilesCopied<BackedUpFile>, 'missing'> {
+  readonly sentence: string;
+}
+
 export async function saveFiles(
   files: readonly BackedUpFile[], from: readonly PieceSource[], to: ChunkStore,
-): Promise<string> {
-  const { copied, kept, missing } = await copy(files.filter(({ isLost }) => !isLost), from, to);
-  return `Files: ${copied} copied, ${kept} were there already${tellMissing(missing)}.`;
+): Promise<FilesDone> {
+  const stored = files.filter(({ isLost }) => !isLost);
+  const { copied, kept, missing } = await copy(stored, from.map(skippingUnreadable), to);
+  return { missing, sentence: `Files: ${copied} copied, ${kept} were there already${tellMissing(missing)}.` };
 }
 
 /** `to`: a data directory, or an S3 store. */
 export async function restoreFiles(
   files: readonly BackedUpFile[], from: ChunkStore | undefined, to: string | ChunkStore,
-): Promise<string> {
+): Promise<FilesDone> {
   const store = typeof to === 'string' ? new FolderStore(filesIn(to)) : to;
-  const { copied, kept, missing } = await copy(files, from ? [sourceOf(from)] : [], store)
+  const { copied, kept, missing } = await copy(files, from ? [backupSource(from)] : [], store)
     .finally(() => typeof to === 'string' && handOver(to));
-  return `Files: ${copied} restored, ${kept} were there already${tellMissing(missing)}.`;
+  return { missing, sentence: `Files: ${copied} restored, ${kept} were there already${tellMissing(missing)}.` };
 }
+
+/** Only the operator may decide to do without a file that is there but cannot be read. */
+const backupSource = (folder: ChunkStore): PieceSource => (file, piece) =>
+  sourceOf(folder)(file, piece).catch((cause: unknown) => {
+    if (!(cause instanceof OxbowError)) throw cause;
+    const cure = `If that cannot be repaired, move '${folderKey(file)}' out of that folder, and the file counts as missing.`;
+    throw new OxbowError(cause.code, `${cause.message} ${cure}`);
+  });
 
 /** Copies the files of a server's other processes into the folder of the first one. */
 export async function gatherFiles(files: readonly BackedUpFile[], data: string): Promise<void> {
@@ -71,34 +85,45 @@ function handOver(data: string): void {
   give(ownerOf(data), [folder, ...names.map((name) => join(folder, name))]);
 }
 
+export const checkRows = (backup: BackupInput): Promise<BackupReport> =>
+  withProgress({ waiting: 'Checking' }, (progress) => verifyBackup(backup, progress));
+
 export async function verifyFiles(
   files: readonly BackedUpFile[], folder: ChunkStore,
-): Promise<string> {
+): Promise<FilesDone> {
   let bytes = 0;
   const { kept, missing } = await withProgress({ waiting: 'Checking files' }, (progress) =>
     forAllFiles(files.filter(({ isLost }) => !isLost), async (file) => {
-      for await (const { length } of readFile(file, [sourceOf(folder)])) progress('reading', bytes += length);
+      for await (const { length } of readFile(file, [backupSource(folder)])) progress('reading', bytes += length);
       return 'kept';
     }));
   const tail = tellMissing(missing);
   if (missing.length > 0) complain('Delete the folders of these files. The next backup copies them again.');
-  return `Files: ${kept} are whole${tail}.`;
+  return { missing, sentence: `Files: ${kept} are whole${tail}.` };
 }
 
 /**
- * Deletes the files whose `folderKey` is not `needed` by the backups at these paths. A file that
- * was saved after all of them stays, because it belongs to a backup that is running or not listed.
+ * Deletes the files that none of these backups needs, and returns a sentence. A file that was saved
+ * after all of them stays, because it belongs to a backup that is running or not listed.
  */
-export async function pruneFiles(
-  needed: ReadonlySet<string>, path: string, backups: readonly string[],
-): Promise<string> {
+export async function pruneFiles(path: string, backups: readonly BackupInput[]): Promise<string> {
+  const needed = new Set<string>();
+  // A row that cannot be decoded may name any file of its space.
+  const damaged = new Set<string>();
+  for (const backup of backups) {
+    const report = await checkRows(backup);
+    for (const file of report.files) needed.add(folderKey(file));
+    for (const space of report.damaged) damaged.add(space);
+  }
   const folder = openFolder(path, { isMade: false });
   const savedAt = (file: string): number | undefined =>
     fs.statSync(file, { throwIfNoEntry: false })?.mtimeMs;
   // A backup from a pipe has no date.
-  const lastAt = Math.max(...backups.map((backup) => savedAt(backup) ?? Date.now()));
+  const lastAt = Math.max(...backups.map((backup) =>
+    (typeof backup === 'string' ? savedAt(backup) : undefined) ?? Date.now()));
   let [deleted, newer] = [0, 0];
   for (const space of await called<readonly SpaceId[]>((done) => folder.spaces(done)) ?? []) {
+    if (damaged.has(space)) continue;
     deleted += await deleteFolders(folder, space, (place) => {
       const key = folderKey({ space, place });
       if (needed.has(key)) return true;
@@ -110,12 +135,18 @@ export async function pruneFiles(
   return `Files: ${deleted} deleted${newer === 0 ? '' : `, ${newer} kept because they are newer than these backups`}.`;
 }
 
-function copy(
+async function copy(
   files: readonly BackedUpFile[], from: readonly PieceSource[], to: ChunkStore,
 ): Promise<FilesCopied<BackedUpFile>> {
   let bytes = 0;
-  return withProgress({ waiting: 'Copying files' }, (progress) =>
-    copyFiles(files, from, to, (more) => progress('writing', bytes += more)));
+  try {
+    return await withProgress({ waiting: 'Copying files' }, (progress) =>
+      copyFiles(files, from, to, (more) => progress('writing', bytes += more)));
+  } catch (error) {
+    if (!(error instanceof OxbowError)) throw error;
+    const what = error.code === 'files-disk-full' ? 'There is no room for all files' : 'Not all files were copied';
+    throw new OxbowError(error.code, `${what}. ${error.message}`, { cause: error.cause });
+  }
 }
 
 /** Returns the end of a sentence. */

@@ -10,6 +10,9 @@ type Step = Parameters<Progress>[0];
 /** What each step is called. `waiting` is the time before the first byte. */
 export type StepNames = Partial<Record<Step, string>> & { readonly waiting: string };
 
+export const BACKUP_STEPS =
+  { waiting: 'Taking the snapshot', writing: 'Writing', reading: 'Checking' };
+
 interface Output {
   readonly isTTY?: boolean;
   write(text: string): unknown;

@@ -1,0 +1,147 @@
+/**
+ * `oxbow app restore` brings back a backup, and deletes nothing. It builds the new data beside the
+ * present data, and swaps them only when that has worked. It swaps what is in the app's folder
+ * rather than the folder itself, which may be a mounted volume.
+ */
+import * as fs from 'node:fs';
+import { basename, join } from 'node:path';
+import { ensureFolder, removePath, renameOver, syncFile, syncFolder } from '@oxbow/sdk/disk';
+import { OxbowError } from '@oxbow/sdk/protocol';
+import { restoreData } from '../../backup/backup-data.js';
+import { lockData, type DataLock } from '../../drivers/disk/data-lock.js';
+import { FolderStore } from '../../drivers/files/folder-store.js';
+import type { RecoveryMode } from '../../space/ledger/history-ids.js';
+import { restoreFiles } from '../files/backup-files.js';
+import { withProgress } from '../program/progress.js';
+import { say } from '../program/terminal.js';
+import {
+  ADMIN_URL, checkFolders, explained, ownFilesOf, refusal, RESTORE_MARK, runHook, SYNC, whileLocked,
+  type AppFlags,
+} from './app-folder.js';
+import {
+  checkBackup, FILES, identityIn, isNamedWhole, listBackups, ROWS, timeAsName,
+} from './backup-folder.js';
+
+export interface AppRestoreFlags extends AppFlags {
+  readonly acceptDamage?: boolean;
+  readonly withoutRecovery?: boolean;
+  readonly hold?: boolean;
+}
+
+const STAGED = 'restoring';
+/** SQLite would apply a journal that a crash has left behind to the restored database. */
+const JOURNALS = ['-journal', '-wal', '-shm'];
+
+export async function restoreApp(asked: string | undefined, flags: AppRestoreFlags): Promise<void> {
+  const { folder, backups } = flags;
+  const mode = recoveryModeOf(flags);
+  checkFolders(flags);
+  const name = chooseBackup(asked, flags);
+
+  await whileLocked(folder, async () => {
+    const staged = join(folder, STAGED);
+    const lock = await lockOutApp(folder);
+    try {
+      removePath(staged);
+      const ownFiles = await stage(name, staged, mode, flags).catch((error: unknown) => {
+        throw withUnchangedData(explained(error));
+      });
+      swapIn(staged, ownFiles, folder);
+    } finally {
+      removePath(staged);
+      await lock.release();
+    }
+  });
+  say(`Restored ${join(backups, name)}`);
+  if (mode === 'hold') say('New work is held until you end the recovery, or its waiting period is over.');
+}
+
+function recoveryModeOf({ withoutRecovery, hold }: AppRestoreFlags): RecoveryMode | undefined {
+  if (withoutRecovery !== true) return hold === true ? 'hold' : 'recover';
+  if (hold === true) throw new OxbowError('config-invalid', 'Give either --hold or --without-recovery.');
+  return undefined;
+}
+
+function chooseBackup(asked: string | undefined, { backups, identity }: AppFlags): string {
+  const names = listBackups(backups);
+  // Never fall back to an older backup silently, because that would lose more than is necessary.
+  const name = asked === undefined ? names.at(-1) : basename(asked);
+  if (name === undefined) throw refusal(`There is no backup in '${backups}'. Copy yours there.`);
+  if (!names.includes(name)) throw refusal(`'${backups}' has no backup ${name}. ${howToChoose(backups)}`);
+  const identities = new Set(names.map((each) => identityIn(join(backups, each), identity)));
+  if (asked === undefined && identities.size > 1) {
+    throw refusal(`These backups have different secrets or IDs in '${identity}', so the newest may be of an ` +
+      `app that had started empty. ${howToChoose(backups)}`);
+  }
+  return name;
+}
+
+const howToChoose = (backups: string): string =>
+  ['To choose a backup, add its name to the command:', ...listBackups(backups)].join('\n  ');
+
+async function lockOutApp(folder: string): Promise<DataLock> {
+  try {
+    return await lockData(join(folder, SYNC));
+  } catch (error) {
+    if (!(error instanceof OxbowError) || error.code !== 'data-in-use') throw error;
+    throw new OxbowError(error.code, 'The app is running. Stop it first.');
+  }
+}
+
+const withUnchangedData = (error: unknown): unknown => (error instanceof OxbowError
+  ? new OxbowError(error.code, `${error.message}\nYour data is unchanged.`, { cause: error.cause })
+  : error);
+
+/** Builds the restored data in `staged`, and returns the names of the app's own files there. */
+async function stage(
+  name: string, staged: string, mode: RecoveryMode | undefined, flags: AppRestoreFlags,
+): Promise<readonly string[]> {
+  const { backups, acceptDamage } = flags;
+  const backup = join(backups, name);
+  say(`Checking ${backup}`);
+  const { rows, ownFiles, isWhole } = await checkBackup(backups, name, ownFilesOf(flags));
+  if (!(isWhole && isNamedWhole(name)) && acceptDamage !== true) {
+    throw refusal(`${backup} lacks some rows or uploads. To restore the rest, add --accept-damage. ` +
+      howToChoose(backups));
+  }
+
+  ensureFolder(staged);
+  const data = join(staged, SYNC);
+  await withProgress({ waiting: 'Restoring' }, (progress) =>
+    restoreData(join(backup, ROWS), data, progress, mode));
+  const uploads = await restoreFiles(rows.files, new FolderStore(join(backups, FILES)), data);
+  // The uploads that the server had already lost were not part of the check.
+  if (uploads.missing.some(({ file }) => !file.isLost) && acceptDamage !== true) {
+    throw refusal(`Uploads have vanished from '${join(backups, FILES)}' since the check. Restore again.`);
+  }
+  for (const file of ownFiles) {
+    fs.copyFileSync(join(backup, file), join(staged, file));
+    fs.chmodSync(join(staged, file), 0o600);
+    syncFile(join(staged, file));
+  }
+  await runHook(flags, 'prepare', staged);
+  return ownFiles;
+}
+
+function swapIn(staged: string, ownFiles: readonly string[], folder: string): void {
+  fs.writeFileSync(join(folder, RESTORE_MARK), '');
+  syncFolder(folder);
+  // On a new machine, the data directory has nothing but the lock of this command.
+  const sync = join(folder, SYNC);
+  if (fs.readdirSync(sync).every((name) => name === 'lock')) removePath(sync);
+
+  const journals = ownFiles.flatMap((name) => JOURNALS.map((ending) => name + ending));
+  const present = [SYNC, ...ownFiles, ...journals, ADMIN_URL]
+    .filter((name) => fs.existsSync(join(folder, name)));
+  if (present.length > 0) {
+    const aside = join(folder, `before-restore-${timeAsName()}`);
+    ensureFolder(aside);
+    for (const name of present) renameOver(join(folder, name), join(aside, name));
+    syncFolder(aside);
+    say(`The earlier data is in ${aside}. Delete it when you no longer need it.`);
+  }
+  for (const name of [SYNC, ...ownFiles]) renameOver(join(staged, name), join(folder, name));
+  syncFolder(folder);
+  fs.unlinkSync(join(folder, RESTORE_MARK));
+  syncFolder(folder);
+}
