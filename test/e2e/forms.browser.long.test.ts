@@ -173,6 +173,7 @@ describe.runIf(chromium !== undefined)('the starter', () => {
     const second = await page.context().newPage();
     await second.goto(pages.url);
     await job(second, 'Hall').waitFor();
+    await mustShow(second, 'Ann · Online');
     await click(page, 'Hall', 'Edit');
     await title(page).fill('Typed');
     page.on('dialog', (dialog) => void dialog.dismiss());

@@ -10,7 +10,7 @@ import { navigate, restart } from '../kit/hash.ts';
 import type { User } from '../kit/user.ts';
 import { authenticate, callAuth } from './auth.ts';
 import { noteTokenResponse, setAccountMissing } from './missing.ts';
-import { confirmLoss } from './unsent.ts';
+import { confirmLoss, confirmLossOffline } from './unsent.ts';
 
 export type { User };
 export type Session = Awaited<ReturnType<typeof openSession>>;
@@ -126,7 +126,7 @@ export async function signIn(
 }
 
 /**
- * Deletes the user's data on this device, after asking if that would lose work. It works offline,
+ * Deletes the user's data on this device, after asking if that could lose work. It works offline,
  * because `finishSignOut` ends the session on the server later.
  */
 export async function signOut(user: User, { discard = false } = {}): Promise<void> {
@@ -135,7 +135,11 @@ export async function signOut(user: User, { discard = false } = {}): Promise<voi
     if (!confirm('You will lose the work that you did as a guest. Sign out anyway?')) return;
   }
   try {
-    const result = await client.signOut(id, { discard });
+    const isOffline = !client.replicaOf(id)?.health.online;
+    if (!discard && isOffline) {
+      if (!confirmLossOffline(await client.unsentWork(id), 'Sign out anyway?')) return;
+    }
+    const result = await client.signOut(id, { discard: discard || isOffline });
     if (result.kind === 'refused') {
       if (!confirmLoss(result, 'Sign out anyway?')) return;
       await client.signOut(id, { discard: true });

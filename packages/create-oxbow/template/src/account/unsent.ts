@@ -8,8 +8,18 @@ export function unsentOf({ unsynced, files }: Pick<ReplicaHealth, 'unsynced' | '
 
 /** Returns true if deleting this device's data loses nothing, or if the user agrees to the loss. */
 export function confirmLoss(work: UnsentWork, question: string): boolean {
-  const { updates, files, conflicts, recovering, isCounted } = work;
-  if (!isCounted) return confirm(`This device may have unsent changes. ${question}`);
+  const loss = describeLoss(work);
+  return loss === '' || confirm(`${loss} ${question}`);
+}
+
+/** After a restore, even synced work can be only on this device, and only the server can tell. */
+export function confirmLossOffline(work: UnsentWork, question: string): boolean {
+  const doubt = 'This device is not connected, so it may have the only copy of your latest work.';
+  return confirm(`${doubt} ${describeLoss(work) || 'You would lose that work.'} ${question}`);
+}
+
+function describeLoss({ updates, files, conflicts, recovering, isCounted }: UnsentWork): string {
+  if (!isCounted) return 'This device may have unsent changes.';
 
   const unsent = updates + files;
   const losses = [];
@@ -17,5 +27,5 @@ export function confirmLoss(work: UnsentWork, question: string): boolean {
   // A conflict may hold the only copy of what the user wrote.
   if (conflicts > 0) losses.push(countOf(conflicts, 'unread conflict'));
   if (recovering > 0) losses.push('work that the server needs back from this device');
-  return losses.length === 0 || confirm(`You will lose ${losses.join(' and ')}. ${question}`);
+  return losses.length === 0 ? '' : `You will lose ${losses.join(' and ')}.`;
 }
