@@ -5,6 +5,7 @@ import type { BetterAuthOptions } from 'better-auth';
 import { PostgresDialect, SqliteDialect } from 'kysely';
 import Sqlite from 'libsql';
 import { ACCOUNTS } from './data-folder.ts';
+import { lockingBeforeWrites } from './sqlite-writes.ts';
 
 export type AccountStore = Pick<BetterAuthOptions, 'secret' | 'database'>;
 
@@ -14,10 +15,8 @@ export function storeInFolder(folder: string, secret: string): AccountStore {
   database.exec('pragma busy_timeout = 5000');
   // Otherwise a deleted account would stay in the unused parts of the file.
   database.exec('pragma secure_delete = on');
-  return {
-    secret,
-    database: { dialect: new SqliteDialect({ database }), type: 'sqlite', transaction: true },
-  };
+  const dialect = new SqliteDialect({ database: lockingBeforeWrites(database) });
+  return { secret, database: { dialect, type: 'sqlite', transaction: true } };
 }
 
 export function storeInPostgres(url: string, secret: string): AccountStore {
