@@ -26,6 +26,11 @@ test('Compose publishes only Caddy, and gives the app and its backup the same fo
   }
 });
 
+test('Compose gives its network IPv6, without which Caddy would not see the addresses of those users', async () => {
+  const { networks } = await composeProject(join(folder, 'compose.yaml'));
+  expect(Object.values(networks)).toMatchObject([{ enable_ipv6: true }]);
+});
+
 test('systemd accepts the units, which are named after the app', async () => {
   const units = readdirSync(join(folder, 'deploy')).filter((name) => name !== 'Caddyfile').sort();
   expect(units).toEqual(['my-app-backup.service', 'my-app-backup.timer', 'my-app.service']);

@@ -38,6 +38,7 @@ export interface ComposeService {
 export interface ComposeProject {
   readonly services: Readonly<Record<string, ComposeService>>;
   readonly secrets: Readonly<Record<string, { readonly file: string }>>;
+  readonly networks: Readonly<Record<string, { readonly enable_ipv6?: boolean }>>;
 }
 
 /** Rejects also if Compose only warns. */

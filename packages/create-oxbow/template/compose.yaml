@@ -50,5 +50,10 @@ services:
       - certificates:/data
     logging: { driver: local }
 
+networks:
+  # Without IPv6 here, Docker relays IPv6 connections from one address of its own, so all those
+  # users would share one rate limit. This needs Docker 27. Remove it if your machine has no IPv6.
+  default: { enable_ipv6: true }
+
 volumes:
   certificates:
