@@ -9,12 +9,15 @@ import { visitorOf } from '../src/sharing/visitor.ts';
 import type { AccountStore } from './account-store.ts';
 import { guestHooks } from './guests.ts';
 import { lostAccounts, recordDeletion } from './lost-accounts.ts';
+import { mailCheck } from './mail-check.ts';
 import { MAILS, type SendMail } from './mail.ts';
 
 export interface AccountsOptions {
   baseURL: BetterAuthOptions['baseURL'];
   store: AccountStore;
   sendMail: SendMail;
+  /** Rejects if the mail server cannot be used. */
+  verifyMailServer?: () => Promise<unknown>;
   /** Whether users must confirm their address before they can sign in. */
   verifiesEmail: boolean;
   /** Makes the sync server check the user's open connections again. */
@@ -100,6 +103,7 @@ export async function openAccounts(options: AccountsOptions) {
     plugins: [
       jwt({ jwt: { ...TOKENS, definePayload: ({ session }) => ({ sid: session.id }) } }),
       lostAccounts,
+      mailCheck(options.verifyMailServer),
     ],
   } satisfies BetterAuthOptions;
 

@@ -36,3 +36,6 @@ export function smtpSender(url: string, from: string | undefined): SendMail {
     });
   };
 }
+
+/** Connects to the mail server and signs in, without sending anything. */
+export const verifySmtp = (url: string) => createTransport(url).verify();

@@ -1,4 +1,5 @@
 /** `npm start`: runs sync, the accounts and the backend. */
+import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,7 +12,7 @@ import backend, { eraseData } from './backend.ts';
 import { behindProxies, withoutProxy } from './client-address.ts';
 import { ADMIN_URL_FILE, openDataFolder, SYNC } from './data-folder.ts';
 import { limits } from './limits.ts';
-import { printMail, smtpSender } from './mail.ts';
+import { printMail, smtpSender, verifySmtp } from './mail.ts';
 import { ADMIN_HOST, ADMIN_TOKEN, DATA, ENGINE, PEER, PEER_HOST, SECRET } from './settings.ts';
 import { HOST, MAIL_FROM, ORIGIN, PORT, PROXIES, SMTP_URL } from './settings.ts';
 import { adminUrlOf, createWebServer } from './web.ts';
@@ -30,6 +31,7 @@ async function start(): Promise<void> {
     baseURL: ORIGIN,
     store: ENGINE ? storeInPostgres(ENGINE, secret) : storeInFolder(DATA, secret),
     sendMail: SMTP_URL ? smtpSender(SMTP_URL, MAIL_FROM) : printMail,
+    verifyMailServer: async () => SMTP_URL && verifySmtp(SMTP_URL),
     verifiesEmail: Boolean(SMTP_URL),
     reauthorize: (user) => sync.reauthorize(user),
     eraseData: (user) => eraseData({ url, token }, user),
@@ -60,7 +62,7 @@ async function start(): Promise<void> {
 
   const web = createWebServer(sync, accountRoutes(auth, addressOf));
   web.on('error', fail);
-  web.listen(Number(PORT), HOST, () => console.log(`The app runs at ${ORIGIN}`));
+  web.listen(Number(PORT), HOST, announceStart);
 
   // Ctrl-C just ends the process, which loses nothing. Listening for SIGINT would slow updates.
   process.once('SIGTERM', async () => {
@@ -69,6 +71,14 @@ async function start(): Promise<void> {
     await sync.close();
     process.exit();
   });
+}
+
+function announceStart(): void {
+  console.log(`The app runs at ${ORIGIN}`);
+  // `systemctl start` waits for this message, which Node cannot send by itself.
+  if (process.env.NOTIFY_SOCKET) {
+    execFile('systemd-notify', ['--ready'], (error) => error && fail(error));
+  }
 }
 
 function fail(error: Error): never {

@@ -115,7 +115,7 @@ export function SignIn({ user }: { user?: User }) {
       return (
         <Card
           title="Check your email"
-          hint="Open the link that we sent you. It is valid for one hour."
+          hint="Open the link in our email within an hour. If no email arrives, look in your spam folder, or go back and try again."
         >
           {import.meta.env.DEV && (
             <p className="hint">In development, the link is in the terminal.</p>
