@@ -27,7 +27,7 @@ const NEEDS = {
   postgres: ['postgres'],
   patroni: ['postgres', 'patroni', 'etcd'],
   nginx: ['nginx'],
-  caddy: ['caddy', 'rsync'],
+  systemd: ['debootstrap', 'systemd-nspawn', 'rsync', NETWORK_NAMESPACES],
   squid: ['squid'],
   promtool: ['promtool'],
   actionlint: ['actionlint'],

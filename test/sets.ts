@@ -123,6 +123,7 @@ const PATTERNS_OF_PIECES: Readonly<Record<string, readonly string[]>> = {
   'faults/other': ['**'],
   'tools/fuzzers': FUZZERS,
   'tools/packages': ['test/install/**'],
+  'tools/systemd': ['test/deploy/*.systemd.*'],
   'tools/deploy': ['test/{deploy,monitoring}/**'],
   'tools/platforms': ['test/{phones,platforms}/**'],
   'tools/other': ['**'],

@@ -40,7 +40,7 @@ jobs:
           faults/old-programs, faults/releases, faults/ways, faults/http-postgres, faults/http-cluster, faults/http,
           faults/mirror, faults/engines, faults/browsers, faults/pages, faults/postgres, faults/partitions,
           faults/cluster, faults/disks, faults/peers, faults/other,
-          tools/fuzzers, tools/packages, tools/deploy, tools/platforms,
+          tools/fuzzers, tools/packages, tools/systemd, tools/deploy, tools/platforms,
           tools/other, examples/calendar-sync, examples/calendar-board, examples/calendar, examples/frameworks,
           examples/starter, examples/manual, examples/other, planted/1, planted/2, planted/3, planted/4,
           planted/5, planted/6, planted/7, planted/8, planted/9, planted/10, planted/11, planted/12

@@ -1,146 +1,76 @@
-/**
- * A machine on which a test follows docs/operate/hosting.md. Its paths are in a temporary folder,
- * and its Caddy is real. There is no systemd, so this class starts what the installed units name.
- */
-import { once } from 'node:events';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
-import { connect } from 'node:tls';
+/** A machine on which an app from the starter is installed as docs/operate/hosting.md says. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect } from 'vitest';
-import { programPath } from '../../packages/server/src/engine/postgres/testing/private-folder.js';
-import { freePort, printed } from '../e2e/processes.js';
 import { root, Workbench } from '../install/programs.js';
+import { Debian } from './hosting/debian.js';
+import { codeOf } from './hosting/manual.js';
 
-export const PAGE = readFileSync(join(root, 'docs/operate/hosting.md'), 'utf8');
-
-/** The code blocks between this heading and the next one. */
-export function blocksOf(heading: string): string[] {
-  const section = PAGE.split(/^#+ /m).find((text) => text.startsWith(`${heading}\n`)) ?? '';
-  const blocks = [...section.matchAll(/^```\w+\n(.*?)\n```/gms)].map(([, code = '']) => code);
-  expect(blocks, heading).not.toEqual([]);
-  return blocks;
-}
-
-/** Keeps Caddy on loopback, away from certificate authorities, and out of the trust store. */
-const CADDY_OPTIONS = `{
-  admin off
-  default_bind 127.0.0.1
-  local_certs
-  skip_install_trust
-  ocsp_stapling off
-  auto_https disable_redirects
-}
+/** No certificate authority can be reached, so Caddy issues the certificates itself. */
+const CADDY_OPTIONS = '{\n\tlocal_certs\n\tskip_install_trust\n}\n\n';
+/** Leads the page's address of the repository to a folder. */
+const GIT_CONFIG = `
+[url "/opt/git/my-app"]
+  insteadOf = https://git.example/my-app.git
+[safe]
+  directory = *
 `;
 
-type Service = ReturnType<Workbench['start']>;
+export function replaceIn(file: string, from: string | RegExp, to: string): void {
+  const text = readFileSync(file, 'utf8');
+  expect(text).toMatch(from);
+  writeFileSync(file, text.replace(from, to));
+}
 
 export class HostMachine {
+  /** Runs programs outside the machine. */
   readonly bench = new Workbench();
+  readonly debian = new Debian(this.bench.folder);
   /** Where the developer has made the app. The machine clones it from there. */
-  readonly repository = join(this.bench.folder, 'my-app');
-  readonly origin: string;
-  readonly #services = new Map<string, Service>();
-  #cwd = this.bench.folder;
+  readonly repository = this.local('/opt/git/my-app');
 
-  private constructor(readonly httpsPort: number, readonly appPort: number) {
-    this.origin = `https://localhost:${httpsPort}`;
+  /** Follows the page until the app is built. */
+  async install(): Promise<void> {
+    await this.debian.boot('my-app');
+    this.debian.write('/etc/gitconfig', GIT_CONFIG);
+    this.debian.write('/etc/hosts', '127.0.0.1 localhost app.example\n::1 localhost\n');
+    await this.bench.run(root, 'npm', 'run', 'create', '--', this.repository, '--no-install');
+    await this.bench.run(this.repository, 'git', 'init');
+    await this.release('deploy/Caddyfile', /^/, CADDY_OPTIONS);
+    await this.run(codeOf('Install', 'tar -xf'));
+    await this.run(codeOf('Install', 'apt install'));
   }
 
-  static async create(): Promise<HostMachine> {
-    const machine = new HostMachine(await freePort(), await freePort());
-    for (const folder of ['/etc/systemd/system', '/etc/caddy']) mkdirSync(machine.local(folder), { recursive: true });
-    return machine;
+  /** Where the test finds a file of the machine. */
+  local(path: string): string {
+    return this.debian.local(path);
   }
 
-  /** Replaces the paths and addresses of the page by those of this test. */
-  local(text: string): string {
-    return text
-      .replaceAll('root@app.example:', '')
-      .replaceAll(/(?<![\w.])\/(srv|etc)\b/g, `${this.bench.folder}/$1`)
-      .replaceAll('https://git.example/my-app.git', this.repository)
-      .replaceAll('https://app.example', this.origin);
+  /** Runs commands as root, in the app's folder once that exists. */
+  run(lines: string): Promise<string> {
+    return this.debian.run(lines);
   }
 
-  /** Runs a block of commands, and returns what they have printed. */
-  async follow(block: string): Promise<string> {
-    let output = '';
-    for (const command of this.local(block).split(/\n| && /)) {
-      const [program, ...args] = command.split(' ');
-      if (program === 'apt') continue;
-      if (program === 'useradd') mkdirSync(args[args.indexOf('--home-dir') + 1] ?? '', { recursive: true });
-      else if (program === 'cd') this.#cwd = resolve(this.#cwd, args[0] ?? '');
-      else if (program === 'systemctl') await this.#systemctl(args.join(' '));
-      else output += await this.bench.run(this.#cwd, 'sh', '-ec', command.replace('sudo -u my-app ', ''));
-    }
-    return output;
+  /** Commits a change to the developer's repository. */
+  async release(file: string, from: string | RegExp, to: string): Promise<void> {
+    replaceIn(join(this.repository, file), from, to);
+    const git = (...args: string[]) => this.bench.run(this.repository, 'git', ...args);
+    await git('add', '.');
+    await git('-c', 'user.name=Test', '-c', 'user.email=test@example.com', '-c', 'commit.gpgsign=false', 'commit', '-m', 'Release');
   }
 
-  async #systemctl(order: string): Promise<void> {
-    switch (order) {
-      case 'enable --now my-app my-app-backup.timer':
-      case 'start my-app':
-      case 'restart my-app':
-        await this.#stop('my-app');
-        return this.#startApp();
-      case 'stop my-app':
-        return this.#stop('my-app');
-      case 'reload caddy':
-        await this.#stop('caddy');
-        return this.#startCaddy();
-      default:
-        throw new Error(`This machine cannot imitate systemctl ${order}.`);
-    }
-  }
-
-  #unit(name: string): { cwd: string; command: string[] } {
-    const unit = readFileSync(this.local(`/etc/systemd/system/${name}.service`), 'utf8');
-    const setting = (key: string) => new RegExp(`^${key}=(.*)$`, 'm').exec(unit)?.[1] ?? '';
-    return { cwd: this.local(setting('WorkingDirectory')), command: ['env', setting('Environment'), ...setting('ExecStart').split(' ')] };
-  }
-
-  /** Does what the timer does at night. */
-  runNightlyBackup(): Promise<string> {
-    const { cwd, command: [program = '', ...args] } = this.#unit('my-app-backup');
-    return this.bench.run(cwd, program, ...args);
-  }
-
-  async #startApp(): Promise<void> {
-    const { cwd, command } = this.#unit('my-app');
-    const app = this.bench.start(cwd, command, { PORT: String(this.appPort) });
-    this.#services.set('my-app', app);
-    await printed(app.child, /The app runs at/);
-  }
-
-  async #startCaddy(): Promise<void> {
-    const home = join(this.bench.folder, 'caddy');
-    mkdirSync(home, { recursive: true });
-    const site = readFileSync(this.local('/etc/caddy/Caddyfile'), 'utf8');
-    expect(site).toContain('\napp.example {');
-    writeFileSync(join(home, 'Caddyfile'), CADDY_OPTIONS + site.replace('app.example', `localhost:${this.httpsPort}`));
-    const caddy = this.bench.start(home, [programPath('caddy'), 'run', '--config', 'Caddyfile'], {
-      HOME: home, XDG_DATA_HOME: home, XDG_CONFIG_HOME: home, APP_ADDRESS: `localhost:${this.appPort}`,
-    });
-    this.#services.set('caddy', caddy);
-    await printed(caddy.child, /serving initial configuration/);
-    await expect.poll(() => this.#hasCertificate(), { timeout: 60_000 }).toBe(true);
-  }
-
-  /** Caddy issues its certificate in the background. */
-  async #hasCertificate(): Promise<boolean> {
-    const socket = connect({ host: '127.0.0.1', port: this.httpsPort, servername: 'localhost', rejectUnauthorized: false });
-    return once(socket, 'secureConnect').then(() => true, () => false).finally(() => socket.destroy());
-  }
-
-  async #stop(name: string): Promise<void> {
-    const child = this.#services.get(name)?.child;
-    this.#services.delete(name);
-    if (child === undefined || child.exitCode !== null) return;
-    child.kill('SIGTERM');
-    await once(child, 'exit');
+  /** Leaves only what `install` has made, because building the app again would take a minute. */
+  async wipe(): Promise<void> {
+    await this.run([
+      'systemctl disable --now my-app my-app-backup.timer',
+      'rm -rf .env ../data ../backups /etc/systemd/system/my-app* /var/lib/systemd/timers/*my-app*',
+      'systemctl daemon-reload',
+      'systemctl reset-failed',
+    ].join('\n'));
   }
 
   async close(): Promise<void> {
-    for (const service of this.#services.values()) await service.stop();
+    await this.debian.close();
     this.bench.close();
   }
 }
