@@ -2,7 +2,7 @@
  * Builds the image, starts servers from it as the compose files, the chart and the units say, and
  * commits through each server.
  */
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { memory, openReplica, server } from '@oxbow/sdk/node';
@@ -109,23 +109,6 @@ test('a pod that a larger `replicas` has started joins by `cluster add`', async 
   expect(await firstOf(pods).exec(['oxbow', 'cluster', 'add', 'oxbow-3'])).toMatchObject({ code: 0 });
   await mustBeReady(pods);
   expect(await commitThrough(firstOf(pods.slice(3)), '3')).toEqual(['0', '1', '2', '3']);
-});
-
-test('oxbow.service serves, and oxbow-backup.service backs it up and deletes only old backups', async () => {
-  const site = new Site(image, folder, 1);
-  // The unit listens only on loopback, for a proxy on the same machine.
-  const unit = `${unitText('oxbow.service')}[Service]\nEnvironment=OXBOW_HOST=0.0.0.0\n`;
-  const machines = site.startAll(unitSpecs(site, inputs, 'a', unit));
-  await mustServe(machines);
-  const steps = unitSpecs(site, inputs, 'a', unitText('oxbow-backup.service'));
-  const backups = firstOf(steps).mounts.find(({ isWritable }) => isWritable)?.from ?? '';
-  for (const name of ['notes.txt', 'oxbow-old.backup']) {
-    writeFileSync(join(backups, name), '');
-    utimesSync(join(backups, name), 0, 0);
-  }
-  for (const step of steps) expect(await firstOf(machines).exec(step.command ?? [], step)).toMatchObject({ code: 0 });
-  expect(readdirSync(backups).sort()).toEqual(['files', 'notes.txt', expect.stringMatching(/^oxbow-\d.*\.backup\.gz$/)]);
-  await mustStop(machines);
 });
 
 test('three machines with cluster.conf form one cluster', async () => {

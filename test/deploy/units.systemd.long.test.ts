@@ -65,11 +65,14 @@ test('the server commits, reloads its secrets, and has its rows again after a cr
   expect(await commit('b')).toEqual(['a', 'b']);
 });
 
-test('the timer makes a backup', async () => {
+test('the timer makes a backup, and deletes only old backups', async () => {
   await commit('c');
+  await debian.run('install -d -o oxbow /var/lib/oxbow-backups\ncd /var/lib/oxbow-backups');
+  await debian.run('touch --date 2000-01-01 notes.txt oxbow-old.backup');
   await fireTimer(debian, 'oxbow-backup.timer');
   await expect.poll(() => journalOf('oxbow-backup')).toContain('Finished oxbow-backup.service');
-  expect(readdirSync(debian.local('/var/lib/oxbow-backups'))).toContainEqual(expect.stringMatching(/^oxbow-\d.*\.backup\.gz$/));
+  expect(readdirSync(debian.local('/var/lib/oxbow-backups')).sort())
+    .toEqual(['files', 'notes.txt', expect.stringMatching(/^oxbow-\d.*\.backup\.gz$/)]);
 });
 
 test('a server with several processes works in the sandbox, and stops cleanly', async () => {
