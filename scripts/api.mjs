@@ -1,6 +1,7 @@
 // Writes the public API of the packages as text (packages/*/api), one file for each module that
 // apps can import. A file lists everything that the module exports, and the types that these
-// exports mention. So the diff of a commit shows each change of the API.
+// exports mention. So the diff of a commit shows each change of the API. It also writes
+// packages/sdk/deprecated, which deprecated-entries.mjs explains.
 //
 // With --write the files are written anew. Without it, the script only compares, and fails if they
 // differ. It also fails if the type declarations do not compile in a Node project, which has no
@@ -11,18 +12,23 @@ import {
 import { basename, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
+import { deprecatedFiles } from './deprecated-entries.mjs';
 import { addToReleased, lostSinceRelease, namesIn } from './released-api.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const isWriting = process.argv.includes('--write');
 const printer = ts.createPrinter({ removeComments: true });
+/** Only the internal entries have this condition. */
+const INTERNAL = 'oxbow-internal';
+const declarationsOf = ({ types }) => types[INTERNAL] ?? types.default;
+
 function snapshot(folder) {
   const { name, exports } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
   const entries = Object.entries(exports).filter(([, target]) => typeof target === 'object');
-  const files = entries.map(([, target]) => join(folder, target.types.default));
+  const files = entries.map(([, target]) => join(folder, declarationsOf(target)));
   const program = ts.createProgram(files, {
     module: ts.ModuleKind.NodeNext, moduleResolution: ts.ModuleResolutionKind.NodeNext,
-    target: ts.ScriptTarget.ES2023, skipLibCheck: true, types: [],
+    target: ts.ScriptTarget.ES2023, skipLibCheck: true, types: [], customConditions: [INTERNAL],
   });
   const checker = program.getTypeChecker();
   const paths = entries.map(([path]) => join(name, path));
@@ -42,7 +48,21 @@ function snapshot(folder) {
     `${{ '.': 'index', './text/react': 'text-react', './queries/react': 'queries-react', './forms/react': 'forms-react' }[path] ?? basename(path)}.txt`,
     apiOf({ checker, path: paths[i], exported: exported[i], homes, folder }),
   ]));
-  return compared(join(folder, 'api'), texts);
+  const deprecated = deprecatedEntries(checker, entries.map(([, target], i) =>
+    ({ path: paths[i], target, source: program.getSourceFile(files[i]) })));
+  return [...compared(join(folder, 'api'), texts), ...compared(join(folder, 'deprecated'), deprecated)];
+}
+
+/** Returns the texts of the files that apps get for the internal entries, by their names. */
+function deprecatedEntries(checker, entries) {
+  const symbolsOf = ({ source }) => checker.getExportsOfModule(checker.getSymbolAtLocation(source));
+  const publicEntries = entries.filter(({ target }) => !(INTERNAL in target.types));
+  const publicPathOf = (symbol) => publicEntries.find((entry) => symbolsOf(entry).some((other) =>
+    other.name === symbol.name && declared(other, checker) === declared(symbol, checker)))?.path;
+  return new Map(entries.filter(({ target }) => INTERNAL in target.types).flatMap((entry) => {
+    const names = new Map(symbolsOf(entry).map((symbol) => [symbol.name, publicPathOf(symbol)]));
+    return deprecatedFiles(entry.target, names);
+  }));
 }
 
 /**
@@ -53,10 +73,11 @@ function mustCompileInNode(folder) {
   const { exports } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
   const files = Object.entries(exports)
     .filter(([path, target]) => typeof target === 'object' && !/inspector|(code|prose)mirror/.test(path))
-    .map(([, target]) => join(folder, target.types.default));
+    .map(([, target]) => join(folder, declarationsOf(target)));
   const program = ts.createProgram(files, {
     module: ts.ModuleKind.NodeNext, moduleResolution: ts.ModuleResolutionKind.NodeNext,
     target: ts.ScriptTarget.ES2023, lib: ['lib.es2023.d.ts'], types: ['node'], strict: true,
+    customConditions: [INTERNAL],
   });
   const wrong = program.getSourceFiles().filter(({ fileName }) => fileName.includes(`${folder}/dist/`))
     .flatMap((file) => program.getSemanticDiagnostics(file));
@@ -73,7 +94,7 @@ function compared(folder, texts) {
   const changed = [...texts].filter(([file, text]) =>
     !kept.includes(file) || readFileSync(join(folder, file), 'utf8') !== text);
   if (isWriting) {
-    mkdirSync(folder, { recursive: true });
+    if (texts.size > 0) mkdirSync(folder, { recursive: true });
     for (const file of gone) unlinkSync(join(folder, file));
     for (const [file, text] of changed) writeFileSync(join(folder, file), text);
   }

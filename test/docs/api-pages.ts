@@ -193,7 +193,7 @@ ${tableOf(['import', 'use it to', 'guide'], rows)}
 
 For the \`oxbow\` command, see [Commands and flags](../reference/flags.md). For errors, see [Error codes](../errors.md).
 
-${wrapped(`The SDK's other entries are **internal**. They exist for \`@oxbow/server\`, and are not documented here: ${forTheServer}. If your app imports \`defineApp\`, \`table\` or \`mutation\` from \`@oxbow/sdk/model\`, that keeps working, but \`@oxbow/sdk\` exports the same functions and also loads on the server. \`@oxbow/sdk/internal\` can change in any version.`)}
+${wrapped(`The SDK's other entries are **internal**. They exist for \`@oxbow/server\`, and your editor shows their names as deprecated: ${forTheServer}. If your app imports \`defineApp\`, \`table\` or \`mutation\` from \`@oxbow/sdk/model\`, that keeps working, but \`@oxbow/sdk\` exports the same functions and also loads on the server. \`@oxbow/sdk/internal\` can change in any version.`)}
 
 <!-- \`npm run docs\` writes this folder with TypeDoc. Change the doc comments in packages/*/src. -->
 `;

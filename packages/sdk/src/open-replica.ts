@@ -73,7 +73,10 @@ export interface OpenOptions<A extends AppDefinition> extends Waiting {
    * unreachable server only in development mode. By default, a warning is printed to the console.
    */
   readonly onReport?: (error: OxbowError) => void;
-  /** Only for the fuzzer of `@oxbow/server/testing`. It may change at any time. @hidden */
+  /**
+   * @deprecated Only for the fuzzer of `@oxbow/server/testing`. It may change at any time.
+   * @hidden
+   */
   readonly virtual?: { readonly clock: Clock; readonly entropy: Entropy };
 }
 

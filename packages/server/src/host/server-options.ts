@@ -111,7 +111,8 @@ export interface ServerOptions {
    */
   readonly resetTime?: boolean;
   /**
-   * Only for `testServer`. `serverNow` follows a jump of the date at once, instead of doubting it.
+   * `serverNow` follows a jump of the date at once, instead of doubting it.
+   * @deprecated Only for `testServer`. It may change at any time.
    * @hidden
    */
   readonly followsDate?: boolean;

@@ -1,8 +1,7 @@
 /** Connects Oxbow's forms to this page: to its URL, its question before leaving, and its words. */
-import type { ArgsListOf, MutationName, Receipt, Space } from '@oxbow/sdk';
+import type { App, ArgsListOf, MutationName, Receipt, Space } from '@oxbow/sdk';
 import { tryMutate, type Draft, type Form } from '@oxbow/sdk/forms';
 import { useDraft } from '@oxbow/sdk/forms/react';
-import type { AppDefinition } from '@oxbow/sdk/model';
 import { membersSpaceOf } from '@oxbow/sdk/workspaces';
 import { useKeptIfClosed } from './ClosedForms.tsx';
 import { navigate, useHash, useLeaveWarning } from './hash.ts';
@@ -29,7 +28,7 @@ export function useOpenId(form: { name: string }): string | null {
 }
 
 /** This is `useDraft`, but the page doesn't let the typing go without a question. */
-export function useForm<A extends AppDefinition, Row, Values>(
+export function useForm<A extends App, Row, Values>(
   team: Space<A>,
   form: Form<A, Row, Values>,
   id: string,
@@ -63,7 +62,7 @@ export function saveOrThrow(draft: Pick<Draft<unknown, unknown>, 'save'>): Recei
 }
 
 /** Does the same for any mutation. If a rule on this device refuses it, nothing is sent. */
-export function mutateOrThrow<A extends AppDefinition, Name extends MutationName<A>>(
+export function mutateOrThrow<A extends App, Name extends MutationName<A>>(
   space: Space<A>,
   name: Name,
   ...args: ArgsListOf<A, Name>
