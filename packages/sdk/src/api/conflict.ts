@@ -18,8 +18,8 @@ export interface ConflictDesk {
 
 /**
  * One of your updates that was rejected, merged, or applied with an alternative. It stays in
- * `space.conflicts`, even across restarts, until you call `accept`, `dismiss` or `retry`. In that
- * list, checking `name` narrows the type of `args`. See docs/build/conflicts.md.
+ * `space.conflicts`, even across restarts, until you call `dismiss` or `retry`. In that list,
+ * checking `name` narrows the type of `args`. See docs/build/conflicts.md.
  */
 export class Conflict<N extends string = string, Args = Value> {
   readonly #record: ConflictRecord;
@@ -133,14 +133,17 @@ export class Conflict<N extends string = string, Args = Value> {
     return this.#record.at;
   }
 
-  /** Accepts the result and removes the conflict from the list. Errors: `replica-closed`. */
-  accept(): void {
+  /**
+   * Removes the conflict from the list, and leaves the rows as they are. If the update was
+   * rejected, this discards what the user entered. Errors: `replica-closed`.
+   */
+  dismiss(): void {
     this.#desk.accept(this.id);
   }
 
-  /** Does the same as `accept`. Use whichever name suits your button. */
-  dismiss(): void {
-    this.accept();
+  /** @deprecated Use `dismiss`, which does the same. Neither applies a rejected update. */
+  accept(): void {
+    this.dismiss();
   }
 
   /**

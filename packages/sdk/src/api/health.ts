@@ -230,7 +230,10 @@ export class SpaceHealth extends ReplicaHealth {
     return this.#source.facts().arriving;
   }
 
-  /** How many of your updates are not committed yet. */
+  /**
+   * How many of your updates are not committed yet. This can be fewer than `space.pending()` lists,
+   * because that also has other people's.
+   */
   get pending(): number {
     return this.#source.facts().pending;
   }

@@ -373,8 +373,11 @@ export class Replica<A extends AppDefinition> {
   }
 
   /**
-   * Call this when a native app leaves the foreground, where its timers may stop. It starts to save
-   * whatever is waiting for a timer, such as the last keystrokes in a shared text. It does nothing
+   * Starts to save whatever is waiting for a timer, such as the last keystrokes in a shared text.
+   * It returns before anything is on the disk or the server. To wait for that, use
+   * `receipt.until('saved')` or `replica.sync()`.
+   *
+   * Call this when a native app leaves the foreground, where its timers may stop. It does nothing
    * after `close()`. In a web page, Oxbow does this for you.
    */
   flush(): void {

@@ -266,8 +266,9 @@ export class Space<A extends AppDefinition> {
   }
 
   /**
-   * Returns all updates that are not committed yet, both yours and other people's, ordered by
-   * Lamport timestamp. You get the same array until something changes.
+   * Returns all updates that are not committed yet, ordered by Lamport timestamp. Unlike
+   * `health.pending`, this includes other people's updates that came from peers, so check `own` to
+   * find the user's. You get the same array until something changes.
    */
   pending(): readonly PendingUpdate[] {
     const of = this.#parts.replica.pending();

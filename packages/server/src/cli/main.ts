@@ -97,7 +97,7 @@ function devCommand(): Command {
     .option('--data <folder>', 'folder for log and state', '.oxbow')
     .option('--backend <module>', 'module whose default export runs jobs; it starts again at each change, too')
     .option('--origin <origins...>', 'web origins whose pages may connect (default: as with serve)')
-    .option('--peers <file>', 'let replicas sync with each other; `oxbow peers-key` makes the file')
+    .option('--peers <file>', 'let devices sync with each other; `oxbow peers-key` makes the file')
     .option('--calls', 'offer the mutations and queries that have a description over HTTP and MCP');
   return withFlags(withFlags(command, PORT), TOKENS, 'Tokens (default: --dev-auth, if only this machine can connect):')
     // Only this command and `check` load the bundler.

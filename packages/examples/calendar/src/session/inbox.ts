@@ -71,7 +71,7 @@ export function inboxOf(opened: Opened): Inbox {
   return {
     accept: (id) => {
       toldBy(id)?.dismiss();
-      conflictOf(id)?.accept();
+      conflictOf(id)?.dismiss();
     },
     dismiss: (id) => {
       toldBy(id)?.dismiss();

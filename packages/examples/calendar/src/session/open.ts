@@ -122,10 +122,10 @@ function joinTeam(replica: Replica<Calendar>, team: Team, person: Person): () =>
 function forgetNeedless(team: Team): void {
   const isBooked = (id: string): boolean => team.query((tx) => tx.booking.has(id));
   const forget = (): void => {
-    needlessOf(team.conflicts, isBooked).forEach((conflict) => conflict.accept());
+    needlessOf(team.conflicts, isBooked).forEach((conflict) => conflict.dismiss());
     // Accept a conflict as soon as all dates that the series had missed are booked.
     team.query((tx) => team.conflicts.filter((each) => missedOf(tx, each)?.length === 0))
-      .forEach((conflict) => conflict.accept());
+      .forEach((conflict) => conflict.dismiss());
   };
   team.subscribe(forget);
   forget();

@@ -155,7 +155,10 @@ const PRODUCTION = {
     help: 'once, after a wrong date: let the time of the server go back to that of its clock',
     option: 'resetTime', onDatabase: refused(DATABASE_CLOCK),
   },
-  peers: { takes: '<file>', help: 'let replicas sync with each other; `oxbow peers-key` makes the file' },
+  peers: {
+    takes: '<file>',
+    help: 'let devices sync with each other; `oxbow peers-key` makes the file. For a node of a cluster, see --peer',
+  },
   keep: { takes: '<quorum>', help: 'keep signed updates while a space cannot commit, as in n=3,w=1,r=2; needs --peers' },
   processes: { takes: '<count>', help: 'use this many cores of the machine: starts as many processes behind the port' },
 } as const satisfies ServeTable;
@@ -200,7 +203,7 @@ export const CLUSTER = {
     onDatabase: 'passed', isInFile: true,
   },
   peer: {
-    takes: '<host:port>', help: 'instead of --cluster: starts alone, others can be added while it serves. With --engine: where other nodes reach this one',
+    takes: '<host:port>', help: 'instead of --cluster: starts alone, others can be added while it serves. With --engine: where other nodes reach this one. For sync between devices, see --peers',
     onDatabase: 'passed',
   },
   clusterSecretFile: {
