@@ -73,7 +73,7 @@ describe.runIf(chromium)('in a browser', () => {
     await page.evaluate('replica.goOnline()');
     await expect.poll(listed).toEqual(['Cake: Take', 'Music: bob']);
     await expect.poll(notices).toEqual([expect.stringContaining('Somebody else took “Music” first.')]);
-    await page.getByRole('button', { name: 'Dismiss' }).click();
+    await page.getByRole('button', { name: 'Discard' }).click();
     await expect.poll(notices).toEqual([]);
 
     await page.getByLabel('Only free jobs').check();

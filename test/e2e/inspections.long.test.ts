@@ -256,7 +256,7 @@ describe.runIf(chromium !== undefined)('the inspections example', { timeout: 90_
     await expect.poll(() => inspector.getByRole('alert').allInnerTexts()).toEqual([expect.stringMatching(/already approved\.\s+\. Hornets, too/)]);
     await inspector.getByText(note, { exact: true }).waitFor();
     expect(await inspector.getByLabel('Note').count()).toBe(0);
-    await button(inspector, 'Dismiss').click();
+    await button(inspector, 'Discard').click();
     await inspector.getByRole('alert').waitFor({ state: 'detached' });
   });
 

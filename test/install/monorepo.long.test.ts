@@ -74,7 +74,7 @@ function guide({ sdk, zod }: Versions): Files {
       import app from '@bookings/app';
       export const replica = await openReplica({ app, user: 'ann', storage: memory() });
       export const team = await replica.open('team');
-      for (const title of ['Hall', 'Hall']) console.log(team.mutate.book({ title }).outcome.kind);
+      for (const id of ['a', 'b']) console.log(team.mutate.book({ id, title: 'Hall' }).outcome.kind);
       await replica.close();`,
   };
 }

@@ -66,7 +66,9 @@ test('the quick start syncs two windows, and moves the second of two offline boo
   }
   await shoot(ben, 'quick-start');
   await press(ann, 'Book 10:00');
-  await ann.getByText('You did not get a room.').waitFor();
+  await ann.getByText('You did not get a room at 10:00.').waitFor();
+  await press(ann, 'Discard');
+  await ann.getByRole('alert').waitFor({ state: 'detached' });
   expect(warnings).toEqual([]);
   await bench.run(join(bench.folder, 'rooms'), 'npm', 'run', 'build');
   expect(readFileSync(join(bench.folder, 'rooms/dist/index.html'), 'utf8')).toContain('/assets/');

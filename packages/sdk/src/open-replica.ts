@@ -96,7 +96,8 @@ export interface OpenOptions<A extends AppDefinition> extends Waiting {
  * ```ts
  * const replica = await openReplica({
  *   app,
- *   storage: indexedDb('rooms'),
+ *   user,
+ *   storage: indexedDb(`rooms-${user}`),
  *   sync: [server('wss://sync.example/sync', { token: fetchToken }), tabs()],
  * });
  * const team = await replica.open('team-42');

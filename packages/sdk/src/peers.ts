@@ -53,7 +53,8 @@ export interface PeersOptions {
  * ```ts
  * const replica = await openReplica({
  *   app,
- *   storage: indexedDb('rooms'),
+ *   user,
+ *   storage: indexedDb(`rooms-${user}`),
  *   sync: [server(url, { token }), tabs(), peers()],
  * });
  * const invitation = await replica.peers.invite();

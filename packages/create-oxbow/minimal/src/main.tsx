@@ -47,8 +47,10 @@ function Rooms({ user }: { user: string }) {
         <p role="alert" key={`${conflict.id.replica}/${conflict.id.seq}`}>
           {conflict.outcome.kind === 'alternative'
             ? 'The blue room was taken, so you have the red one. '
-            : 'You did not get a room. '}
-          <button onClick={() => conflict.dismiss()}>OK</button>
+            : `You did not get a room at ${conflict.args.hour}:00. `}
+          <button onClick={() => conflict.dismiss()}>
+            {conflict.outcome.kind === 'alternative' ? 'Keep it' : 'Discard'}
+          </button>
         </p>
       ))}
     </>

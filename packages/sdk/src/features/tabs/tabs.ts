@@ -40,7 +40,8 @@ export interface Tabs {
  * ```ts
  * const replica = await openReplica({
  *   app,
- *   storage: indexedDb('rooms'),
+ *   user,
+ *   storage: indexedDb(`rooms-${user}`),
  *   sync: [server(url, { token }), tabs()],
  * });
  * ```

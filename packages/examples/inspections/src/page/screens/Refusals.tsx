@@ -37,7 +37,10 @@ export function Refusals({ of }: { of: Space<Inspections> | Across<Inspections> 
       )}
       {/* Each edit of a note is a conflict of its own. A passage has the words of many. */}
       {passagesOf(conflicts).map(({ kind, code = '', text, conflicts: [first], accept }) => (
-        <Notice key={`${keyOf(first)} ${text}`} words={text} onDismiss={accept}>
+        <Notice
+          key={`${keyOf(first)} ${text}`} words={text} isLost={kind === 'refused'}
+          onDismiss={accept}
+        >
           {kind === 'refused' ? `Your change of a note was undone. ${reasonOf(code)}`
             : 'A colleague has deleted the part of a note in which you wrote. Your words are kept.'}
         </Notice>
@@ -55,20 +58,20 @@ function Refusal({ conflict }: { conflict: Conflict }) {
   // Only the answers of version 1 have a note.
   const words = conflict.name === 'answer' ? conflict.args.note : undefined;
   return (
-    <Notice words={words} onDismiss={() => conflict.dismiss()}>
+    <Notice words={words} isLost onDismiss={() => conflict.dismiss()}>
       {outcome.kind === 'rejected' ? `Your change “${name}” was undone. ${reasonOf(outcome.code)}`
         : 'Your answer counts, but not your note: a colleague has written in it meanwhile.'}
     </Notice>
   );
 }
 
-function Notice({ words, onDismiss, children }: {
-  words: string | undefined; onDismiss: () => void; children: ReactNode;
+function Notice({ words, isLost = false, onDismiss, children }: {
+  words: string | undefined; isLost?: boolean; onDismiss: () => void; children: ReactNode;
 }) {
   return (
     <p role="alert" className="notice">
       <span>{children}{words && <q className="note">{words}</q>}</span>
-      <button onClick={onDismiss}>Dismiss</button>
+      <button onClick={onDismiss}>{isLost ? 'Discard' : 'Dismiss'}</button>
     </p>
   );
 }
