@@ -1,6 +1,6 @@
 /**
- * Follows docs/operate/hosting.md on a Debian with real systemd, with people in browsers. The app is
- * installed once. To add a scene, write a function that takes a `Site`, and list it here.
+ * Follows docs/operate/hosting.md on a Debian with real systemd, with people in browsers. The app
+ * is installed once. To add a scene, write a function that takes a `Site`, and list it here.
  */
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';

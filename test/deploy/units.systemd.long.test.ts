@@ -1,4 +1,4 @@
-/** Follows deploy/systemd/README.md on a Debian with real systemd, whose sandbox the server must bear. */
+/** Follows deploy/systemd/README.md on a Debian with real systemd, including the units' sandbox. */
 import { cpSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'esbuild';
@@ -44,8 +44,8 @@ beforeAll(async () => {
     entryPoints: [join(ROOT, 'packages/server/src/drivers/testing/test-app.ts')], outfile: debian.local('/srv/oxbow/app.js'),
     bundle: true, platform: 'node', format: 'esm', packages: 'external', tsconfigRaw: '{}',
   });
-  cpSync(DEPLOY, debian.local('/root/clone/deploy'), { recursive: true });
-  await debian.run('cd /root/clone');
+  cpSync(DEPLOY, debian.local('/opt/clone/deploy'), { recursive: true });
+  await debian.run('cd /opt/clone');
   await debian.run(codeOf('Run Oxbow with systemd', 'systemctl enable', 'deploy/systemd/README.md'));
 }, INSTALL_MS);
 

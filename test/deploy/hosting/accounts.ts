@@ -1,4 +1,4 @@
-/** What users are told about their accounts after a restore, or when mail or the accounts' file fails. */
+/** Users' accounts during a restore, without a mail server, and while their file is locked. */
 import { createRequire } from 'node:module';
 import { expect, onTestFinished } from 'vitest';
 import {

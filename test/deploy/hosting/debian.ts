@@ -46,7 +46,7 @@ export class Debian {
   #powerOff = async (): Promise<void> => {};
   /** The process ID of systemd, as seen from outside. */
   #init = '';
-  #cwd = '/root';
+  #cwd = '/opt';
 
   /** `folder` is a temporary folder, which the caller deletes after `close`. */
   constructor(folder: string) {
@@ -65,7 +65,7 @@ export class Debian {
     fs.writeFileSync(this.local(path), content);
   }
 
-  /** npm's downloads are kept between runs. Each `npmUser` has a cache, because it owns the files. */
+  /** npm's cache is kept between runs. Each `npmUser` needs their own, as they own its files. */
   async boot(npmUser: string): Promise<void> {
     const node = findNode24();
     if (node === undefined) throw new Error('This test needs Node 24. Set OXBOW_NODE_24 to its path.');
@@ -104,7 +104,7 @@ export class Debian {
     const list = lists.find((path) => fs.existsSync(path));
     if (list === undefined) return false;
     this.#init = fs.readFileSync(list, 'utf8').split('\n')[0] ?? '';
-    return this.#init !== '' && fs.existsSync(`/proc/${this.#init}/root/run/dbus/system_bus_socket`);
+    return this.#init !== '' && fs.existsSync(join('/proc', this.#init, 'root', 'run/dbus/system_bus_socket'));
   }
 
   async #shareRegistries(): Promise<void> {
@@ -125,10 +125,10 @@ export class Debian {
     const bin = join(dirname(this.#root), NODE_FOLDER, 'bin');
     fs.mkdirSync(bin, { recursive: true });
     for (const name of ['node', 'npm', 'npx']) fs.symlinkSync(`/opt/node/bin/${name}`, join(bin, name));
-    await run('tar', ['-czf', this.local(`/root/${NODE_FOLDER}.tar.gz`), NODE_FOLDER], { cwd: dirname(this.#root) });
+    await run('tar', ['-czf', this.local(`/opt/${NODE_FOLDER}.tar.gz`), NODE_FOLDER], { cwd: dirname(this.#root) });
   }
 
-  /** Runs each line as root, and returns what they have printed. As in a shell, `cd` has a lasting effect. */
+  /** Runs each line as root, and returns their output. As in a shell, `cd` has a lasting effect. */
   async run(lines: string): Promise<string> {
     let output = '';
     for (const line of lines.split('\n')) {

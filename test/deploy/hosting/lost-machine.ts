@@ -145,7 +145,7 @@ async function copyAndDrill(machine: HostMachine): Promise<string> {
   return join(other, 'backups');
 }
 
-/** The disk is lost first, and the app starts without data. Ann ends up at the form for signing in. */
+/** The disk is lost first, and the app starts without data. Ann ends up at the sign-in form. */
 async function startEmptyByMistake(machine: HostMachine, ann: Page, copy: string): Promise<void> {
   await machine.run('systemctl stop my-app\nrm -r /srv/my-app/data /srv/my-app/backups\nsystemctl start my-app');
   await ann.getByRole('heading', { name: LOST }).waitFor();

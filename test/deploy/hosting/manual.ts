@@ -5,7 +5,7 @@ import { ROOT } from '../tools.js';
 
 export const GUIDE = 'docs/operate/hosting.md';
 
-/** Returns the first code between this heading and the next one that contains `words`. It may be inline. */
+/** Returns the first code block or inline code under this heading that contains `words`. */
 export function codeOf(heading: string, words: string, page = GUIDE): string {
   const sections = readFileSync(join(ROOT, page), 'utf8').split(/^#+ /m);
   const section = sections.find((text) => text.startsWith(`${heading}\n`)) ?? '';

@@ -2,6 +2,7 @@
 import { expect } from 'vitest';
 import { replaceIn } from '../host-machine.js';
 import type { Debian } from './debian.js';
+import { codeOf } from './manual.js';
 import { ORIGIN, PATIENT, type Site } from './site.js';
 
 /** Makes a timer fire now instead of at night. */
@@ -22,6 +23,10 @@ export async function superviseApp(site: Site): Promise<void> {
 
   await fireTimer(machine.debian, 'my-app-backup.timer');
   await expect.poll(() => machine.run('journalctl --unit my-app-backup'), PATIENT).toContain('Saved ');
+  await expect.poll(() => machine.run('systemctl show --value --property ActiveState my-app-backup')).toBe('inactive\n');
+  await machine.run(`printf '%s\\n' ${codeOf('Back up', 'OPERATOR_EMAIL=')} BACKUPS_KEPT=0 >> .env`);
+  await expect(machine.run('systemctl start my-app-backup')).rejects.toThrow('Job for my-app-backup.service failed');
+  expect(await site.mailbox.next('you@example.com')).toContain(`The backup of ${ORIGIN} has failed`);
 
   replaceIn(machine.local('/srv/my-app/app/.env'), 'SMTP_URL=smtp', 'SMTP_URL=http');
   await expect(machine.run('systemctl restart my-app')).rejects.toThrow('Job for my-app.service failed');

@@ -37,7 +37,7 @@ export class Site {
   static async open(machine: HostMachine): Promise<Site> {
     const site = new Site(machine, await startMailbox());
     onTestFinished(() => site.#close());
-    onTestFailed(async () => console.log(await machine.run('journalctl --no-pager --lines 60 --unit "my-app*"')));
+    onTestFailed(async () => void process.stderr.write(await machine.run('journalctl --lines 60 --unit "my-app*"')));
     await site.setMailServer('up');
     await site.configure();
     await machine.run(codeOf('Start the app', 'systemctl'));
