@@ -163,13 +163,15 @@ const DELETED_ROWS_MAX = 5_000;
 /**
  * Deletes a text. Call it in a mutation. Because one update can only write so many rows, it returns
  * false if some are left. The text then appears empty and accepts no edits, and you should call
- * this again in further updates.
+ * this again in further updates. To delete several texts in one update, or to stay within the
+ * limits of `transact`, lower `rowsMax` from its default of 5,000.
  */
-export function deleteText(rows: Writing, id: string): boolean {
+export function deleteText(rows: Writing, id: string, rowsMax = DELETED_ROWS_MAX): boolean {
+  const most = Math.max(rowsMax, 1);
   const prefix = prefixOf(id);
-  const found = rows.scan().startsWith(prefix).limit(DELETED_ROWS_MAX + 1).all();
+  const found = rows.scan().startsWith(prefix).limit(most + 1).all();
   for (const row of found) rows.delete(row.id);
-  if (found.length <= DELETED_ROWS_MAX) return true;
+  if (found.length <= most) return true;
   rows.put({ id: prefix, parts: [], next: null, isDeleted: true });
   return false;
 }
