@@ -25,7 +25,7 @@ describe('the settings', () => {
   it.each([
     ['ORIGIN', 'http://rooms.example.com'], ['ORIGIN', 'https://example.com/rooms'], ['OIDC_ISSUER', 'http://login.example.com'],
     ['ALLOWED', 'example.com'], ['ALLOWED', '*@example.com'], ['ADMINS', '@example.com'], ['PORT', '70000'],
-    ['OIDC_TRUST_EMAIL', 'maybe'],
+    ['OIDC_TRUST_EMAIL', 'maybe'], ['KEEP_MONTHS', '0'], ['KEEP_MONTHS', '1 year'],
   ])('refuse %s=%s', (name, value) => {
     expect(() => settingsOf({ ...complete, [name]: value })).toThrow(`${name} cannot be "${value}". `);
   });

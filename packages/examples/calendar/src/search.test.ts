@@ -1,5 +1,8 @@
-import { describe, expect, it } from 'vitest';
-import { searchBookings, type SearchIn } from './search.js';
+import { memory, openReplica } from '@oxbow/sdk/node';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { calendar } from './app.js';
+import { searchBookings, type SearchResult } from './search.js';
+import type { Team } from './session/reading.js';
 import type { Booking } from './shapes.js';
 
 const HOUR = 3_600_000;
@@ -7,28 +10,45 @@ const now = Date.UTC(2026, 5, 1, 12);
 const booking = (id: string, title: string, hours: number, more: Partial<Booking> = {}): Booking => ({
   id, title, room: 'blue', start: now + hours * HOUR, end: now + (hours + 1) * HOUR, by: 'ada', notes: '', createdAt: 0, ...more,
 });
-const where: SearchIn = {
-  now,
-  max: 10,
-  rooms: [{ id: 'blue', name: 'Blaue Ecke', colour: '#123456', capacity: 4 }, { id: 'hall', name: 'Hall', colour: '#123456', capacity: 40 }],
-  people: [{ id: 'ada', name: 'Ada', colour: '#123456' }, { id: 'zoe', name: 'Zoë', colour: '#123456' }],
-  bookings: [
-    booking('past', 'Review', -48),
-    booking('longAgo', 'Review', -96),
-    booking('later', 'Review of plans', 72, { room: 'hall', by: 'zoe', notes: 'Bring the café menu' }),
-    booking('soon', 'Planning', 2),
-    booking('running', 'Design review', -0.5),
-  ],
-};
-const ids = (query: string, more: Partial<SearchIn> = {}): string[] =>
-  searchBookings(query, { ...where, ...more }).found.map((found) => found.booking.id);
+
+async function openTeam(): Promise<Team> {
+  const replica = await openReplica({ app: calendar, storage: memory(), user: 'ada' });
+  onTestFinished(() => replica.close());
+  const team = await replica.open('team');
+  const colour = '#123456';
+  team.mutate.addRoom({ id: 'blue', name: 'Blaue Ecke', colour, capacity: 4 });
+  team.mutate.addRoom({ id: 'hall', name: 'Hall', colour, capacity: 40 });
+  team.mutate.addRoom({ id: 'loft', name: 'Loft', colour, capacity: 2 });
+  team.mutate.addPerson({ id: 'ada', name: 'Ada', colour });
+  team.mutate.addPerson({ id: 'zoe', name: 'Zoë', colour });
+  team.mutate.bookSeries({
+    notes: '',
+    bookings: [
+      booking('past', 'Review', -48),
+      booking('longAgo', 'Review', -96, { room: 'loft' }),
+      booking('later', 'Review of plans', 72, { room: 'hall', by: 'zoe', notes: 'Bring the café menu' }),
+      booking('soon', 'Planning', 2),
+      booking('running', 'Design review', -0.5),
+    ],
+  });
+  return team;
+}
+
+function search(team: Team, query: string, max = 10): SearchResult {
+  return [...searchBookings(team, query, { now, max })].at(-1) ?? { found: [], more: 0 };
+}
+
+const idsIn = ({ found }: SearchResult): string[] => found.map((one) => one.booking.id);
 
 describe('the search', () => {
-  it('shows future bookings first, the next one at the top, and then past ones, the latest first', () => {
-    expect(ids('review')).toEqual(['running', 'later', 'past', 'longAgo']);
+  it('shows future bookings first, the next one at the top, and then past ones, the latest first', async () => {
+    const team = await openTeam();
+    expect(idsIn(search(team, 'review'))).toEqual(['running', 'later', 'past', 'longAgo']);
   });
 
-  it('finds words of the title, room, person and notes in any order, with or without accents', () => {
+  it('finds words of the title, room, person and notes in any order, with or without accents', async () => {
+    const team = await openTeam();
+    const ids = (query: string): string[] => idsIn(search(team, query));
     expect(ids('plan')).toEqual(['soon', 'later']);
     expect(ids('hall')).toEqual(['later']);
     expect(ids('zoe')).toEqual(['later']);
@@ -36,12 +56,30 @@ describe('the search', () => {
     expect(ids('zoe blaue')).toEqual([]);
   });
 
-  it('leaves out bookings whose room was removed', () => {
-    expect(ids('review', { rooms: where.rooms.slice(0, 1) })).toEqual(['running', 'past', 'longAgo']);
+  it('leaves out bookings whose room was removed', async () => {
+    const team = await openTeam();
+    team.mutate.removeRoom({ id: 'loft' });
+    expect(idsIn(search(team, 'review'))).toEqual(['running', 'later', 'past']);
   });
 
-  it('finds nothing for an empty search, and says how many more bookings match', () => {
-    expect(searchBookings('  ', where)).toEqual({ found: [], more: 0 });
-    expect(searchBookings('review', { ...where, max: 3 })).toMatchObject({ more: 1 });
+  it('finds nothing for an empty search, and says how many more bookings match', async () => {
+    const team = await openTeam();
+    expect(search(team, '  ')).toEqual({ found: [], more: 0 });
+    expect(search(team, 'review', 3)).toMatchObject({ more: 1 });
+  });
+
+  it('goes through years of bookings in steps, the nearest first, and counts each once', async () => {
+    const team = await openTeam();
+    // Three bookings start at each time, so some pages end between two of them.
+    for (const room of ['blue', 'hall', 'loft']) {
+      const bookings = Array.from({ length: 800 }, (_, n) => booking(`${room} ${n}`, 'Sync', 100 * (n - 400) + 10, { room }));
+      team.mutate.bookSeries({ notes: '', bookings });
+    }
+    team.mutate.bookSeries({ notes: '', bookings: [booking('first', 'Opening', -50_000)] });
+    const steps = [...searchBookings(team, 'sync', { now, max: 3 })];
+    expect(steps.length).toBeGreaterThan(4);
+    expect(steps.map(idsIn)).toEqual(steps.map(() => ['blue 400', 'hall 400', 'loft 400']));
+    expect(steps.at(-1)?.more).toBe(2_397);
+    expect(idsIn(search(team, 'opening'))).toEqual(['first']);
   });
 });

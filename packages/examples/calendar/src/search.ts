@@ -1,21 +1,20 @@
 /**
  * Finds bookings by words in the title, the room, the person, the notes and the agenda. The order
- * of the words and their accents do not matter. Future bookings come first.
+ * of the words and their accents do not matter. Future bookings come first. A calendar can have
+ * years of bookings, so the search goes in steps, and begins with those that it would list first.
  */
-import type { Booking, Person, Room } from './shapes.js';
+import { bookingPages } from './booking-pages.js';
+import { namerOf } from './namesakes.js';
+import { agendaOf, type Team } from './session/reading.js';
+import { LENGTH_MAX_MS, type Booking, type Room } from './shapes.js';
 
 export interface Found {
   readonly booking: Booking;
-  readonly roomName: string;
+  readonly room: Room;
   readonly byName: string;
 }
 
-export interface SearchIn {
-  readonly bookings: readonly Booking[];
-  /** The text of each agenda, by the id of its booking. */
-  readonly agendas?: ReadonlyMap<string, string> | undefined;
-  readonly rooms: readonly Room[];
-  readonly people: readonly Person[];
+export interface SearchOptions {
   readonly now: number;
   readonly max: number;
 }
@@ -25,6 +24,8 @@ export interface SearchResult {
   /** How many further bookings match. */
   readonly more: number;
 }
+
+export const NOTHING_FOUND: SearchResult = { found: [], more: 0 };
 
 const plain = (text: string): string =>
   text.normalize('NFD').replace(/\p{Diacritic}/gu, '').toLowerCase();
@@ -38,31 +39,38 @@ const byNearness = (now: number) => (a: Booking, b: Booking): number => {
   return aPast ? b.start - a.start : a.start - b.start;
 };
 
-export function searchBookings(query: string, where: SearchIn): SearchResult {
+/** Yields what it has found so far after each step, and returns the whole result. */
+export function* searchBookings(
+  team: Pick<Team, 'query'>, query: string, { now, max }: SearchOptions,
+): Generator<SearchResult, SearchResult> {
   const words = plain(query).split(/\s+/).filter((word) => word !== '');
-  if (words.length === 0) return { found: [], more: 0 };
-  const rooms = new Map(where.rooms.map((room) => [room.id, room.name]));
-  // Leave out bookings whose room was removed, because no view can show them.
-  const bookings = where.bookings.filter(({ room }) => rooms.has(room));
-  const people = new Map(where.people.map((person) => [person.id, person.name]));
-  const named = (booking: Booking): Found => ({
-    booking,
-    roomName: rooms.get(booking.room) ?? booking.room,
-    byName: people.get(booking.by) ?? booking.by,
-  });
-  const plainNames = new Map<string, string>();
-  const plainName = (name: string): string => {
-    const known = plainNames.get(name) ?? plain(name);
-    plainNames.set(name, known);
-    return known;
-  };
-  const matching = bookings.filter((booking) => {
-    const { roomName, byName } = named(booking);
-    const names = `${plainName(roomName)}\n${plainName(byName)}`;
-    const agenda = where.agendas?.get(booking.id) ?? '';
-    const text = `${plain(`${booking.title}\n${booking.notes}\n${agenda}`)}\n${names}`;
-    return words.every((word) => text.includes(word));
-  });
-  const found = matching.sort(byNearness(where.now)).slice(0, where.max).map(named);
-  return { found, more: matching.length - found.length };
+  if (words.length === 0) return NOTHING_FOUND;
+  const rooms = new Map(team.query((tx) => tx.room.all()).map((room) => [room.id, room]));
+  const nameOf = team.query(namerOf);
+
+  function matches({ booking, room, byName }: Found): boolean {
+    const text = plain(`${booking.title}\n${booking.notes}\n${room.name}\n${byName}`);
+    const missing = words.filter((word) => !text.includes(word));
+    if (missing.length === 0) return true;
+    // Each agenda gets a query of its own, because a page of long ones has too many rows for one.
+    const agenda = plain(team.query((tx) => agendaOf(tx, booking.id)));
+    return missing.every((word) => agenda.includes(word));
+  }
+
+  const matched = new Set<string>();
+  const nearer = byNearness(now);
+  let result = NOTHING_FOUND;
+  for (const page of bookingPages(team, now - LENGTH_MAX_MS)) {
+    const added = page.flatMap((booking) => {
+      // Leave out bookings whose room was removed, because no view can show them.
+      const room = rooms.get(booking.room);
+      if (room === undefined || matched.has(booking.id)) return [];
+      return { booking, room, byName: nameOf(booking.by) };
+    }).filter(matches);
+    for (const { booking } of added) matched.add(booking.id);
+    const found = [...result.found, ...added].sort((a, b) => nearer(a.booking, b.booking)).slice(0, max);
+    result = { found, more: matched.size - found.length };
+    yield result;
+  }
+  return result;
 }

@@ -7,8 +7,8 @@ import { isPublic } from './issuers.js';
 
 export const SETTING_NAMES = [
   'ORIGIN', 'OIDC_ISSUER', 'OIDC_CLIENT_ID', 'OIDC_CLIENT_SECRET', 'ALLOWED', 'ADMINS',
-  'OIDC_TRUST_EMAIL',
   'CALENDAR_NAME', 'DATA', 'HOST', 'PORT', 'ADMIN_TOKEN', 'ADMIN_PORT', 'BACKUPS', 'BACKUPS_KEPT',
+  'OIDC_TRUST_EMAIL', 'KEEP_MONTHS',
 ] as const;
 
 type SettingName = (typeof SETTING_NAMES)[number];
@@ -26,6 +26,8 @@ export interface Settings {
   /** Addresses, and domains in the form `@example.com`. */
   readonly allowed: readonly string[];
   readonly admins: readonly string[];
+  /** Undefined if bookings are kept for ever. */
+  readonly keepMonths: number | undefined;
   readonly data: string;
   readonly host: string;
   readonly port: number;
@@ -77,6 +79,9 @@ function listIn(text: string, isValid: (entry: string) => boolean): string[] | u
 const answerIn = (text: string): boolean | undefined =>
   (text === 'yes' || text === 'no' ? text === 'yes' : undefined);
 
+const monthsIn = (text: string): number | undefined =>
+  (/^[1-9]\d{0,2}$/.test(text) ? Number(text) : undefined);
+
 const portIn = (text: string): number | undefined =>
   (/^[1-9]\d{0,4}$/.test(text) && Number(text) <= 65_535 ? Number(text) : undefined);
 
@@ -108,6 +113,8 @@ export function settingsOf(env: Environment): Settings {
     'List the domains and addresses that may enter, such as @example.com,guest@example.org.');
   const admins = read('ADMINS', (text) => listIn(text, (one) => ENTRY.test(one) && ADDRESS.test(one)),
     'List the addresses of the first administrators, such as ann@example.com.');
+  const keepMonths = given('KEEP_MONTHS') === undefined ? undefined
+    : read('KEEP_MONTHS', monthsIn, 'Set it to a number from 1 to 999, or remove it to keep all bookings.');
   const readPort = (name: SettingName, usual: number): number | undefined =>
     (given(name) === undefined ? usual : read(name, portIn, 'Set it to a number from 1 to 65535.'));
   const port = readPort('PORT', 3000);
@@ -118,7 +125,7 @@ export function settingsOf(env: Environment): Settings {
     throw new Error(`Correct these settings in .env or in the environment:\n  ${problems.join('\n  ')}`);
   return {
     name: given('CALENDAR_NAME') ?? origin.hostname,
-    origin, issuer, clientId, clientSecret, trustsEmail, allowed, admins, port, adminPort,
+    origin, issuer, clientId, clientSecret, trustsEmail, allowed, admins, keepMonths, port, adminPort,
     data: given('DATA') ?? '.data',
     host: given('HOST') ?? 'localhost',
     adminToken: given('ADMIN_TOKEN'),

@@ -12,6 +12,7 @@ import { TEAM } from '../rights.js';
 import { guardedCalendar } from './app.js';
 import { noteAdminUrl, openDataFolder, revokeRemoved } from './data-folder.js';
 import { feedText } from './feeds.js';
+import { keepDeleting } from './old-bookings.js';
 import { discover } from './provider.js';
 import type { Settings } from './settings.js';
 import { SignIn, type Answer } from './sign-in.js';
@@ -97,6 +98,10 @@ export async function startCalendar(
   discover(settings).catch((error: unknown) =>
     warn('Nobody can sign in yet. Check OIDC_ISSUER, and whether the provider is running', error));
 
+  const { keepMonths } = settings;
+  const stopDeleting = keepMonths === undefined ? undefined : keepDeleting(backend, keepMonths,
+    (error) => warn('Old bookings could not be deleted. The next attempt is in a day', error));
+
   async function feed(owner: string, secret: string): Promise<Answer> {
     const body = await feedText(backend, settings, owner, secret);
     const headers = { 'content-type': 'text/calendar; charset=utf-8' };
@@ -138,6 +143,7 @@ export async function startCalendar(
       return true;
     },
     async close() {
+      await stopDeleting?.();
       await backend.close();
       await sync.close();
     },

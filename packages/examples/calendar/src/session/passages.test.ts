@@ -89,9 +89,8 @@ it('bookings with long ids that begin alike have agendas of their own, which the
   await settle(ben, ann);
   const agendas = new Map([first, second].map((id) => [id, read(ann, id)]));
   expect([...agendas.values()]).toEqual(['Dates. Tests.', 'Café']);
-  const bookings = ann.team.query((tx) => tx.booking.all());
-  const { found } = searchBookings('cafe', { bookings, agendas, rooms: ann.rooms(), people: [], now: 0, max: 9 });
-  expect(found.map(({ booking }) => booking.id)).toEqual([second]);
+  const result = [...searchBookings(ann.team, 'cafe', { now: 0, max: 9 })].at(-1);
+  expect(result?.found.map(({ booking }) => booking.id)).toEqual([second]);
 });
 
 it('the agenda of a cancelled booking is deleted by a cancellation a month later', async () => {

@@ -61,9 +61,9 @@ export const asBooking = (
  */
 export function seriesIn(tx: Tx, id: string, now: number): readonly Booking[] {
   const { seriesId, start, by } = tx.booking.get(id) ?? {};
-  if (seriesId === undefined || start === undefined) return [];
-  return tx.booking.index('byStart').from([Math.min(start, now)]).all()
-    .filter((each) => each.seriesId === seriesId && each.by === by)
+  if (seriesId === undefined || start === undefined || by === undefined) return [];
+  return tx.booking.index('byPerson').get(by).from([by, Math.min(start, now)]).all()
+    .filter((each) => each.seriesId === seriesId)
     .slice(0, SERIES_MAX);
 }
 

@@ -1,7 +1,7 @@
 /** The dialogs over the calendar. At most one of them is open at a time. */
 import { useEffect, useState } from 'react';
 import {
-  useAgenda, useAgendas, useAllBookings, useBooking, useColleagues, usePeople, useRooms, useSync,
+  useAgenda, useBooking, useColleagues, usePeople, useRooms, useSync,
 } from '../status/hooks.js';
 import type { Act, Outlook, Session } from '../../session/session.js';
 import type { Room } from '../../shapes.js';
@@ -154,13 +154,9 @@ function Extend(props: ScreenDialogsProps & { readonly extendFrom: string }) {
 }
 
 function Search({ session, board, now, open }: ScreenDialogsProps) {
-  const [rooms, people] = [useRooms(session), usePeople(session)];
   return (
     <SearchDialog
-      bookings={useAllBookings(session)}
-      agendas={useAgendas(session)}
-      rooms={rooms}
-      people={people}
+      team={session.team}
       now={now}
       onClose={() => open(undefined)}
       onGo={(booking) => {

@@ -3,39 +3,40 @@
  * press Enter. The focus stays in the field, which tells screen readers the chosen entry (WAI-ARIA,
  * combobox pattern).
  */
-import { useDeferredValue, useEffect, useId, useMemo, useState, type KeyboardEvent } from 'react';
-import { searchBookings, type Found, type SearchIn } from '../../search.js';
+import { useEffect, useId, useState, type KeyboardEvent } from 'react';
+import type { Found } from '../../search.js';
+import type { Team } from '../../session/reading.js';
 import type { Booking } from '../../shapes.js';
 import { plural } from '../../time/clock.js';
 import { Dialog } from '../basics/Dialog.js';
 import { roomColour } from '../basics/colour.js';
 import { useClock } from '../basics/useClock.js';
+import { useSearch, type Searching } from './useSearch.js';
 
-export interface SearchDialogProps extends Omit<SearchIn, 'max'> {
+export interface SearchDialogProps {
+  readonly team: Team;
+  readonly now: number;
   onGo(booking: Booking): void;
   onClose(): void;
 }
-
-const SHOWN_MAX = 40;
 
 interface OptionProps {
   readonly id: string;
   readonly found: Found;
   readonly chosen: boolean;
-  readonly colour: string;
   readonly now: number;
   onGo(): void;
 }
 
-function Option({ id, found, chosen, colour, now, onGo }: OptionProps) {
-  const { booking, roomName, byName } = found;
+function Option({ id, found, chosen, now, onGo }: OptionProps) {
+  const { booking, room, byName } = found;
   const clock = useClock();
   return (
     <li
       id={id}
       role="option"
       aria-selected={chosen}
-      style={roomColour(colour)}
+      style={roomColour(room.colour)}
       className="found"
       data-testid="found"
       data-booking-id={booking.id}
@@ -43,14 +44,15 @@ function Option({ id, found, chosen, colour, now, onGo }: OptionProps) {
     >
       <strong className="one-line">{booking.title}</strong>
       <span className="hint one-line">
-        {clock.slotText(booking, now)} · {roomName} · {byName}
+        {clock.slotText(booking, now)} · {room.name} · {byName}
       </span>
     </li>
   );
 }
 
-function summaryOf(query: string, count: number, more: number): string {
+function summaryOf(query: string, { found: { length: count }, more, isComplete }: Searching): string {
   if (query.trim() === '') return 'Search past and future bookings by title, room, person, notes or agenda.';
+  if (!isComplete) return 'Searching…';
   if (count === 0) return 'Nothing found.';
   const rest = more === 0 ? '' : `, and ${more} more. Keep typing to narrow the search`;
   return `${plural(count, 'booking')}${rest}`;
@@ -73,14 +75,10 @@ function useChoice(count: number, optionId: (index: number) => string) {
   return { chosen, onKeyDown, reset: () => setAt(0) };
 }
 
-export function SearchDialog({ onGo, onClose, ...where }: SearchDialogProps) {
-  const { bookings, agendas, rooms, people, now } = where;
+export function SearchDialog({ team, now, onGo, onClose }: SearchDialogProps) {
   const [query, setQuery] = useState('');
-  const asked = useDeferredValue(query);
-  const { found, more } = useMemo(
-    () => searchBookings(asked, { bookings, agendas, rooms, people, now, max: SHOWN_MAX }),
-    [asked, bookings, agendas, rooms, people, now],
-  );
+  const searching = useSearch(team, query);
+  const { found } = searching;
   const list = useId();
   const optionId = (index: number): string => `${list}-${index}`;
   const { chosen, onKeyDown, reset } = useChoice(found.length, optionId);
@@ -88,7 +86,6 @@ export function SearchDialog({ onGo, onClose, ...where }: SearchDialogProps) {
     const target = found[index];
     if (target !== undefined) onGo(target.booking);
   };
-  const colourOf = (id: string): string => rooms.find((r) => r.id === id)?.colour ?? '#6b7686';
   return (
     <Dialog title="Search" testId="search" onClose={onClose} onSubmit={() => go(chosen)}>
       <input
@@ -112,7 +109,7 @@ export function SearchDialog({ onGo, onClose, ...where }: SearchDialogProps) {
         }}
       />
       <p className="hint" role="status" data-testid="search-count">
-        {summaryOf(asked, found.length, more)}
+        {summaryOf(query, searching)}
       </p>
       <ul id={list} role="listbox" aria-label="Bookings found" className="found-list">
         {found.map((each, index) => (
@@ -121,7 +118,6 @@ export function SearchDialog({ onGo, onClose, ...where }: SearchDialogProps) {
             id={optionId(index)}
             found={each}
             chosen={index === chosen}
-            colour={colourOf(each.booking.room)}
             now={now}
             onGo={() => go(index)}
           />

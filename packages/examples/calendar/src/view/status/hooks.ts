@@ -51,17 +51,6 @@ export const useManages = ({ team, me, hasRoles }: Session): boolean =>
 export const useKnownAs = ({ team, me }: Session): string | undefined =>
   useLive(team, (tx) => knownAs(tx, me), [me]);
 
-/** Every booking that this device knows, for the search. */
-export const useAllBookings = ({ team }: Session): readonly Booking[] =>
-  useLive(team, (tx) => tx.booking.all(), []);
-
-/** The text of each agenda that has one, by the id of its booking. For the search. */
-export function useAgendas({ team }: Session): ReadonlyMap<string, string> {
-  const agendas = useLive(team, (tx) => tx.booking.all()
-    .map(({ id }) => [id, agendaOf(tx, id)] as const).filter(([, text]) => text !== ''), []);
-  return useMemo(() => new Map(agendas), [agendas]);
-}
-
 export const useAgenda = ({ team }: Session, id: string | undefined): string =>
   useLive(team, (tx) => (id === undefined ? '' : agendaOf(tx, id)), [id]);
 
@@ -168,8 +157,9 @@ function useSteadyLink({ link, byChoice }: Link): SyncState['link'] {
   return steady;
 }
 
-export function useSync({ team, replica }: Session): SyncState {
+export function useSync({ team, own, replica }: Session): SyncState {
   const pending = usePending(team);
+  const personal = usePending(own);
   const health = useHealth(team, (now) => ({
     link: linkOf(now.links),
     warning: warningOf(now.storage, now.links, now.stalled),
@@ -184,8 +174,8 @@ export function useSync({ team, replica }: Session): SyncState {
   }));
   const link = useSteadyLink(health);
   return useMemo(
-    () => ({ ...health, link, waiting: waitingOf(team, pending) }),
-    [team, health, link, pending],
+    () => ({ ...health, link, waiting: waitingOf(team, [...pending, ...personal]) }),
+    [team, health, link, pending, personal],
   );
 }
 
@@ -208,7 +198,7 @@ function wishesOf(pending: readonly PendingUpdate[]): ReadonlyMap<string, number
   return wishes;
 }
 
-/** All edits of one agenda count as one change. */
+/** All edits of one agenda count as one change, and so does an update that two calendars list. */
 function waitingOf(team: Team, pending: readonly PendingUpdate[]): WaitingItem[] {
   const titleOf = (id: string) => team.query((tx) => rowOfAgenda(tx.booking, id)?.title);
   const changes = new Map(pending.filter(({ own }) => own).map((update) => {
