@@ -1,7 +1,8 @@
 /** Who else has the calendar open, and which days they look at. A click leads to those days. */
 import { usePresence } from '@oxbow/sdk/react';
-import { useRef } from 'react';
+import { memo, useMemo, useRef } from 'react';
 import type { Session } from '../session/session.js';
+import type { Person } from '../shapes.js';
 import { personOf } from '../starter.js';
 import type { Clock } from '../time/clock.js';
 import { usePeople } from './status/hooks.js';
@@ -36,26 +37,51 @@ function withUnbrokenDate(place: Place, clock: Clock): string {
   return placeText(place, clock).replace(date, date.replaceAll(' ', '\u00a0'));
 }
 
+type Others = Session['team']['presence']['others'];
+
+interface Visit {
+  readonly key: string;
+  readonly person: Person;
+  readonly place: Place;
+  readonly text: string;
+}
+
 /** One line for each person and place. The user's own tabs are left out. */
-function useVisits({ session, place: { view, date } }: HereProps) {
+function visitsOf(others: Others, me: string, people: readonly Person[], clock: Clock): Visit[] {
+  const persons = new Map(people.map((person) => [person.id, person]));
+  // Most people look at the same few days, and formatting a date is slow.
+  const places = new Map<string, Pick<Visit, 'place' | 'text'>>();
+  const visits = new Map<string, Visit>();
+  for (const { user, value: { view, day } } of others) {
+    if (user === null || user === me) continue;
+    let seen = places.get(`${view} ${day}`);
+    if (seen === undefined) {
+      const date = clock.dayOfInput(day);
+      if (date === undefined) continue;
+      seen = { place: { view, date }, text: placeText({ view, date }, clock) };
+      places.set(`${view} ${day}`, seen);
+    }
+    const key = `${user} ${seen.text}`;
+    visits.set(key, { key, person: persons.get(user) ?? personOf(user), ...seen });
+  }
+  return [...visits.values()].sort((a, b) => a.person.name.localeCompare(b.person.name));
+}
+
+export function Here({ session, place: { view, date }, onShow }: HereProps) {
+  const { team, me } = session;
   const clock = useClock();
   const people = usePeople(session);
   const pointing = useStore(session.pointing);
-  const { others } = usePresence(session.team, { view, day: clock.dateInput(date), ...pointing });
-  const visits = others.flatMap(({ user, value }) => {
-    const day = clock.dayOfInput(value.day);
-    if (user === null || user === session.me || day === undefined) return [];
-    const person = people.find(({ id }) => id === user) ?? personOf(user);
-    const place = { view: value.view, date: day };
-    const text = placeText(place, clock);
-    return { key: `${user} ${text}`, person, place, text };
-  });
-  return [...new Map(visits.map((visit) => [visit.key, visit])).values()]
-    .sort((a, b) => a.person.name.localeCompare(b.person.name));
+  const { others } = usePresence(team, { view, day: clock.dateInput(date), ...pointing });
+  // `others` changes whenever a pointer moves, but the list depends only on who looks at what.
+  const looks = others.map(({ user, value }) => `${user} ${value.view} ${value.day}`).join('\n');
+  const visits = useMemo(() => visitsOf(others, me, people, clock), [looks, me, people, clock]);
+  return <VisitList {...{ visits, onShow }} />;
 }
 
-export function Here(props: HereProps) {
-  const visits = useVisits(props);
+type VisitListProps = Pick<HereProps, 'onShow'> & { readonly visits: readonly Visit[] };
+
+const VisitList = memo(function VisitList({ visits, onShow }: VisitListProps) {
   const clock = useClock();
   const details = useRef<HTMLDetailsElement>(null);
   const close = (): void => details.current?.removeAttribute('open');
@@ -84,7 +110,7 @@ export function Here(props: HereProps) {
               className="quiet"
               onClick={() => {
                 close();
-                props.onShow(place);
+                onShow(place);
               }}
               data-testid="visit"
               data-user={person.id}
@@ -98,4 +124,4 @@ export function Here(props: HereProps) {
       </ul>
     </details>
   );
-}
+});

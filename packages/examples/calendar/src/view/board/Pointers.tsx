@@ -3,15 +3,15 @@
  * Windows and views differ, so a pointer travels as a time and a room, and not in pixels.
  */
 import { usePresence } from '@oxbow/sdk/react';
-import { useEffect, useState, type RefObject } from 'react';
+import { memo, useEffect, useMemo, useState, type RefObject } from 'react';
 import { createPortal } from 'react-dom';
 import type { Session } from '../../session/session.js';
-import { TIME_MAX, type Booking, type Pointing, type Room } from '../../shapes.js';
+import { TIME_MAX, type Booking, type Person, type Pointing, type Room } from '../../shapes.js';
 import type { BoardTime } from '../../time/board-time.js';
 import { HOUR_MS } from '../../time/clock.js';
 import { roomColour } from '../basics/colour.js';
 import { bookingOf } from '../basics/focus.js';
-import { usePeople } from '../status/hooks.js';
+import { useBooking, usePeople } from '../status/hooks.js';
 
 export interface PointersProps {
   readonly session: Session;
@@ -94,52 +94,73 @@ function useOwnPointer(props: PointersProps): void {
   }, [session, view, time, rooms]);
 }
 
+interface PointerProps extends Pick<PointersProps, 'session' | 'time' | 'rooms'> {
+  readonly person: Person;
+  readonly pointer: NonNullable<Pointing['pointer']>;
+  readonly columns: readonly Column[];
+}
+
+/** Many pointers may rest on the board, and only the one that moves should be drawn again. */
+const Pointer = memo(function Pointer(props: PointerProps) {
+  const { session, time, rooms, person, pointer, columns } = props;
+  const { at, across, dragged } = pointer;
+  const booking = useBooking(session, dragged?.id);
+  const percent = (ms: number): string => `${100 * ms / (time.hours * HOUR_MS)}%`;
+  const onBoard = (ms: number): string => time.toBoard({ start: ms, end: ms + MINUTE_MS })[0];
+  // A pointer in a week has no room. A day view shows it across all rooms.
+  const room = pointer.room ?? booking?.room ?? rooms[Math.floor(across * rooms.length)]?.id;
+  const down = (day: string, ms: number): number => Date.parse(`${onBoard(ms)}Z`) - fieldsOf(day);
+  const column = columns.find((one) => (one.room ?? room) === room
+    && down(one.day, at) >= 0 && down(one.day, at) < time.hours * HOUR_MS);
+  if (column === undefined) return null;
+  const topOf = (ms: number): string => percent(Math.max(down(column.day, ms), 0));
+  return createPortal(
+    <div style={roomColour(person.colour)} aria-hidden="true">
+      {dragged && booking && (
+        <div
+          className="pointer is-dragged"
+          style={{ top: topOf(dragged.start), height: percent(booking.end - booking.start) }}
+          data-testid="dragged"
+          data-start={dragged.start}
+        >
+          {booking.title}
+        </div>
+      )}
+      <div
+        className={across > 0.5 ? 'pointer is-right' : 'pointer'}
+        style={{ top: topOf(at), left: `${across * 100}%` }}
+        data-testid="pointer"
+      >
+        <svg viewBox="0 0 14 16"><path d="M1 1l12 8-5.500 1.200L4.500 15z" /></svg>
+        <span>{person.name}</span>
+      </div>
+    </div>,
+    column.element,
+  );
+});
+
+const areSame = (a: readonly Column[], b: readonly Column[]): boolean =>
+  a.length === b.length && a.every(({ element, day, room }, index) =>
+    element === b[index]?.element && day === b[index].day && room === b[index].room);
+
 export function Pointers(props: PointersProps) {
   const { session, view, time, rooms } = props;
   useOwnPointer(props);
   const people = usePeople(session);
+  const persons = useMemo(() => new Map(people.map((person) => [person.id, person])), [people]);
   const { others } = usePresence(session.team);
   const [columns, setColumns] = useState<readonly Column[]>([]);
   useEffect(() => {
     // The board draws its columns one frame later.
-    const frame = requestAnimationFrame(() => setColumns(columnsIn(props)));
+    const frame = requestAnimationFrame(() => {
+      const drawn = columnsIn(props);
+      if (!areSame(columns, drawn)) setColumns(drawn);
+    });
     return () => cancelAnimationFrame(frame);
-  }, [view, time, rooms, others]);
-  const percent = (ms: number): string => `${100 * ms / (time.hours * HOUR_MS)}%`;
-  const onBoard = (at: number): string => time.toBoard({ start: at, end: at + MINUTE_MS })[0];
+  }, [view, time, rooms, others, columns]);
   return others.map(({ id, user, value: { pointer } }) => {
-    const person = people.find((one) => one.id === user);
-    if (pointer === undefined || person === undefined || user === session.me) return null;
-    const { at, across, dragged } = pointer;
-    const booking = dragged && session.booking(dragged.id)?.booking;
-    // A pointer in a week has no room. A day view shows it across all rooms.
-    const room = pointer.room ?? booking?.room ?? rooms[Math.floor(across * rooms.length)]?.id;
-    const down = (day: string, ms: number): number => Date.parse(`${onBoard(ms)}Z`) - fieldsOf(day);
-    const column = columns.find((one) => (one.room ?? room) === room
-      && down(one.day, at) >= 0 && down(one.day, at) < time.hours * HOUR_MS);
-    const topOf = (ms: number): string => percent(Math.max(down(column?.day ?? '', ms), 0));
-    return column && createPortal(
-      <div style={roomColour(person.colour)} aria-hidden="true">
-        {dragged && booking && (
-          <div
-            className="pointer is-dragged"
-            style={{ top: topOf(dragged.start), height: percent(booking.end - booking.start) }}
-            data-testid="dragged"
-            data-start={dragged.start}
-          >
-            {booking.title}
-          </div>
-        )}
-        <div
-          className={across > 0.5 ? 'pointer is-right' : 'pointer'}
-          style={{ top: topOf(at), left: `${across * 100}%` }}
-          data-testid="pointer"
-        >
-          <svg viewBox="0 0 14 16"><path d="M1 1l12 8-5.500 1.200L4.500 15z" /></svg>
-          <span>{person.name}</span>
-        </div>
-      </div>,
-      column.element, id,
-    );
+    const person = user === null || user === session.me ? undefined : persons.get(user);
+    if (pointer === undefined || person === undefined) return null;
+    return <Pointer key={id} {...{ session, time, rooms, person, pointer, columns }} />;
   });
 }
