@@ -10,6 +10,7 @@ import ical from 'node-ical';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { calendar } from '../../packages/examples/calendar/src/app.js';
+import { Visitor } from '../calendar/office.js';
 import { startProvider, type TestProvider } from '../calendar/provider.js';
 import { allowConnections, chromiumFor, launchConnectable } from './browser.js';
 import { Person } from './calendar-person.js';
@@ -228,6 +229,52 @@ describe.runIf(chromium !== undefined)('an office with real sign-in', () => {
     await expect.poll(() => ann.at('nearby').getAttribute('data-people'), PATIENCE).not.toContain('Cleo');
     await cleo.at('sign-in').click();
     await cleo.page.getByText('An administrator has removed you').waitFor();
+  });
+
+  it('warns of a revocation that has not been sent, and lets the next user work online', async () => {
+    const fay = await signIn(await visit('fay'));
+    const feed = await newFeed(fay);
+    await fay.goOffline();
+    await fay.at('subscribe').click();
+    await fay.at('revoke-feed').click();
+    await fay.page.keyboard.press('Escape');
+    await fay.at('sign-out').click();
+    await fay.at('still-subscribed').waitFor();
+    expect(await fay.at('leave-dialog').textContent()).toContain('1 change by Fay');
+    await fay.at('leave').click();
+
+    await signIn(fay, 'gus@example.com');
+    await fay.inSync();
+    await fay.at('sign-out').click();
+    await signIn(fay);
+    await fay.waiting(1);
+    await fay.goOnline();
+    await fay.inSync();
+    expect((await fetch(feed)).status).toBe(404);
+    await fay.page.context().close();
+  });
+
+  it('keeps "My meetings" in sight in an office with many rooms and people', async () => {
+    const visitors = Array.from({ length: 12 }, () => new Visitor(origin));
+    for (const [n, visitor] of visitors.entries()) await visitor.signIn(`visitor${n}@example.com`);
+    const token = await (await ann.page.request.post(`${origin}/auth/token`)).text();
+    const replica = await openReplica({ app: calendar, storage: memory(), sync: [serverAt(`${origin.replace('http', 'ws')}/sync`, { token })] });
+    const team = await replica.open('team-42');
+    for (let n = 0; n < 26; n++)
+      await team.mutate.addRoom({ id: `${n}`, name: `Studio ${n}`, colour: '#2f74b5', capacity: 2 }).until('committed');
+    await replica.close();
+
+    await ann.page.getByRole('button', { name: 'Show all 30 rooms' }).waitFor();
+    const heading = await ann.page.getByRole('heading', { name: 'My meetings' }).boundingBox();
+    expect(heading?.y).toBeLessThan(DESK.height / 2);
+    expect(await ann.at('people').locator('li').count()).toBe(6);
+    await ann.at('all-people').click();
+    await ann.knows('Visitor9');
+
+    await ann.at('members').click();
+    await ann.at('find-member').fill('VISITOR9@');
+    expect(await ann.at('member').count()).toBe(1);
+    await ann.page.keyboard.press('Escape');
   });
 
   it('signs out offline and in every tab, deletes the data, and then asks who signs in', async () => {

@@ -26,7 +26,7 @@ export async function openDevice(space: string, me: string | undefined): Promise
     app: calendar,
     storage: indexedDb(storeOf(space)),
     sync: [devices, tabs(), peers()],
-    ...(me !== undefined && { user: me, offline: worksOffline() }),
+    ...(me !== undefined && { user: me, offline: worksOffline(me) }),
   });
   return { replica, group: devices };
 }

@@ -3,6 +3,7 @@ import { destroyStorage, indexedDb } from '@oxbow/sdk';
 import {
   COOKIE_SECONDS_MAX, cookieText, readCookie, SIGN_IN_PATH, TOKEN_PATH, USER_COOKIE, userIn,
 } from '../addresses.js';
+import { rememberOffline } from '../stores/remembered.js';
 import { storeOf } from './open.js';
 import type { Session } from './session.js';
 
@@ -60,5 +61,8 @@ export async function signOut(session: Session): Promise<void> {
   document.cookie = cookieText(origin, USER_COOKIE, SIGNED_OUT, COOKIE_SECONDS_MAX);
   otherTabs?.postMessage('changed');
   await session.close();
-  if (!hasWork) await destroyStorage(indexedDb(storeOf(session.me)));
+  if (hasWork) return;
+  // After the next sign-in, the calendar has to be fetched again.
+  rememberOffline(session.me, false);
+  await destroyStorage(indexedDb(storeOf(session.me)));
 }

@@ -66,7 +66,7 @@ export async function openSession(options: OpenSession): Promise<Session> {
       ...(isSecureContext ? [peers()] : []),
     ],
     user: me,
-    offline: worksOffline(),
+    offline: worksOffline(me),
   });
   return sessionOn(replica, 'server', { ...options, hasRoles: token !== undefined });
 }
@@ -260,11 +260,11 @@ function sessionOf(opened: Opened): Omit<Session, 'close'> {
     redo: () => turningOf(opened, turn(team, steps, 'redo')),
     ...inboxOf(opened),
     goOffline: () => {
-      rememberOffline(true);
+      rememberOffline(me, true);
       replica.goOffline();
     },
     goOnline: () => {
-      rememberOffline(false);
+      rememberOffline(me, false);
       replica.goOnline();
     },
   };

@@ -1,5 +1,5 @@
 /**
- * Remembers in this browser who used it last, which rooms are hidden, and whether the user works
+ * Remembers in this browser who used it last, which rooms are hidden, and which users work
  * offline. The page may reload by itself for a new version. If it forgot that the user works
  * offline, it would then send changes that the user wants to hold back. In browsers that store
  * nothing, the calendar works all the same and asks again next time.
@@ -24,9 +24,23 @@ export const rememberedName = (): string | null => attempt((store) => store.getI
 export const rememberName = (name: string): void => attempt((store) => store.setItem(NAME, name));
 export const forgetName = (): void => attempt((store) => store.removeItem(NAME));
 
-export const worksOffline = (): boolean => attempt((store) => store.getItem(OFFLINE)) === 'yes';
-export const rememberOffline = (isOffline: boolean): void =>
-  attempt((store) => (isOffline ? store.setItem(OFFLINE, 'yes') : store.removeItem(OFFLINE)));
+const offlineKey = (user: string): string => `${OFFLINE} ${user}`;
+
+export const rememberOffline = (user: string, isOffline: boolean): void =>
+  attempt((store) => {
+    if (isOffline) store.setItem(offlineKey(user), 'yes');
+    else store.removeItem(offlineKey(user));
+  });
+
+/** Older pages store the choice without a name. It goes to the user who opens the calendar next. */
+export const worksOffline = (user: string): boolean => attempt((store) => {
+  if (store.getItem(OFFLINE) === 'yes') {
+    store.removeItem(OFFLINE);
+    rememberOffline(user, true);
+    return true;
+  }
+  return store.getItem(offlineKey(user)) === 'yes';
+}) ?? false;
 
 /** Whether this device connects with those of others, to go on together without the server. */
 export const staysTogether = (): boolean => attempt((store) => store.getItem(TOGETHER)) === 'yes';

@@ -107,7 +107,7 @@ function Side({ session, board, now, zone, group, open, tell, onLeave, onNew }: 
       onToggleRoom={board.toggleRoom}
       onOnlyRoom={board.onlyRoom}
       onLeave={() => {
-        if (session.team.pending().length > 0) open('leave');
+        if ([session.team, session.own].some((space) => space.pending().length > 0)) open('leave');
         else onLeave();
       }}
       onNew={onNew}

@@ -1,7 +1,7 @@
 /**
  * The sidebar: rooms to show or hide, people, and the buttons to import and export calendar files.
  */
-import type { ReactNode } from 'react';
+import { useState, type ReactNode } from 'react';
 import type { Person, Room } from '../shapes.js';
 import { Icon } from './basics/icons.js';
 import { roomColour } from './basics/colour.js';
@@ -29,9 +29,9 @@ export interface SidebarProps {
   onCopyLink(): void;
   onKeys(): void;
   onLeave(): void;
-  /** Shown below the people. */
+  /** Shown between the rooms and the people. */
   readonly meetings: ReactNode;
-  /** Shown between the meetings and the files. */
+  /** Shown between the people and the files. */
   readonly children: ReactNode;
   /** The button at the end. */
   readonly inspector: ReactNode;
@@ -52,6 +52,26 @@ export function Avatar({ person }: { readonly person: Pick<Person, 'name' | 'col
       {initials(person.name)}
     </span>
   );
+}
+
+/** In a large office, whole lists would push everything below them out of sight. */
+const LISTED_MAX = 6;
+
+/** Returns the items to show, and a button that shows or hides the rest, if there are more. */
+function useShortList<Item>(items: readonly Item[], what: 'rooms' | 'people') {
+  const [isWhole, setWhole] = useState(false);
+  const button = items.length > LISTED_MAX && (
+    <button
+      type="button"
+      className="only"
+      aria-expanded={isWhole}
+      onClick={() => setWhole(!isWhole)}
+      data-testid={`all-${what}`}
+    >
+      {isWhole ? `Show fewer ${what}` : `Show all ${items.length} ${what}`}
+    </button>
+  );
+  return { shown: isWhole ? items : items.slice(0, LISTED_MAX), button };
 }
 
 function RoomButtons({ room, manages, onOnlyRoom, onEditRoom }: RoomButtonsProps) {
@@ -86,6 +106,7 @@ type RoomButtonsProps =
 
 function RoomList(props: SidebarProps) {
   const { rooms, hidden, manages, onToggleRoom, onOnlyRoom, onAddRoom, onEditRoom } = props;
+  const { shown, button } = useShortList(rooms, 'rooms');
   return (
     <section aria-labelledby="rooms-heading">
       <header className="side-head">
@@ -104,7 +125,7 @@ function RoomList(props: SidebarProps) {
         )}
       </header>
       <ul className="rooms">
-        {rooms.map((room) => (
+        {shown.map((room) => (
           <li key={room.id}>
             <label className="room" style={roomColour(room.colour)}>
               <input
@@ -124,11 +145,15 @@ function RoomList(props: SidebarProps) {
           </li>
         ))}
       </ul>
+      {button}
     </section>
   );
 }
 
 function PeopleList({ people, me, hasRoles, manages, onMembers, onLeave }: SidebarProps) {
+  const { shown, button } = useShortList(people, 'people');
+  // The user is always listed, because the button to change names is in their entry.
+  const listed = people.filter((person) => person.id === me || shown.includes(person));
   return (
     <section aria-labelledby="people-heading">
       <header className="side-head">
@@ -140,7 +165,7 @@ function PeopleList({ people, me, hasRoles, manages, onMembers, onLeave }: Sideb
         )}
       </header>
       <ul className="people" data-testid="people">
-        {people.map((person) => (
+        {listed.map((person) => (
           <li key={person.id}>
             <Avatar person={person} />
             <span className="grow one-line" title={person.name}>
@@ -160,6 +185,7 @@ function PeopleList({ people, me, hasRoles, manages, onMembers, onLeave }: Sideb
           </li>
         ))}
       </ul>
+      {button}
     </section>
   );
 }
@@ -180,8 +206,8 @@ export function Sidebar(props: SidebarProps) {
       </button>
       <div className="side-lists">
         <RoomList {...props} />
-        <PeopleList {...props} />
         {props.meetings}
+        <PeopleList {...props} />
       </div>
       {props.children}
       <div className="side-tools">

@@ -60,7 +60,10 @@ export function PeopleField({ invited, slot, self, known, onChange }: PeopleFiel
   const { others, me } = known;
   const isLong = others.length > SHORT_LIST;
   const wanted = typed.trim().toLowerCase();
-  const shown = others.filter(({ name }) => name.toLowerCase().includes(wanted));
+  // A long list begins with those who were invited already. It keeps its order when the user ticks.
+  const [first] = useState(isLong ? invited : []);
+  const shown = others.filter(({ name }) => name.toLowerCase().includes(wanted))
+    .sort((a, b) => Number(first.includes(b.id)) - Number(first.includes(a.id)));
   const near = slot === undefined ? [] : known.bookingsBetween(slot.start, slot.end);
   const meetings = near.filter(({ id }) => id !== self);
   const toggle = (id: string): void =>

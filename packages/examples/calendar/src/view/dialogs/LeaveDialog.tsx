@@ -4,6 +4,7 @@
  * sent, and nobody would notice before the meeting. So would changes of others that only this
  * device carries.
  */
+import { usePending } from '@oxbow/sdk/react';
 import type { Session } from '../../session/session.js';
 import { plural } from '../../time/clock.js';
 import { Dialog } from '../basics/Dialog.js';
@@ -21,7 +22,8 @@ export function LeaveDialog({ session, onLeave, onClose }: LeaveDialogProps) {
   const me = session.nameOf(session.me);
   const waiting = useSync(session).waiting.length;
   const copies = useCopies(session);
-  const isSafe = isNothingLost(copies);
+  const isRevoking = usePending(session.own).some(({ name }) => name === 'removeFeed');
+  const isSafe = isNothingLost(copies) && !isRevoking;
   const [changes, them] = [plural(waiting, 'change'), waiting === 1 ? 'it' : 'them'];
   return (
     <Dialog
@@ -37,6 +39,12 @@ export function LeaveDialog({ session, onLeave, onClose }: LeaveDialogProps) {
           : `The ${decider} does not have ${changes} by ${me} yet. If you leave now, this device ` +
             `sends ${them} only when ${me} opens the calendar here again.`}
       </p>
+      {isRevoking && (
+        <p className="because" data-testid="still-subscribed">
+          An address that you have revoked keeps working until then, so anybody who has it can still
+          read the bookings.
+        </p>
+      )}
       <OnlyHere answer={copies} />
       <footer className="dialog-foot">
         <span className="grow" />

@@ -14,6 +14,9 @@ interface MemberItemProps {
   onRole(role: Role): void;
 }
 
+/** With more members than this, the user can search for one. */
+const SHORT_LIST = 8;
+
 const ROLES = { admin: 'Administrator', member: 'Member', removed: 'Removed' } as const;
 
 function MemberItem({ session, member, isWaiting, onRole }: MemberItemProps) {
@@ -72,14 +75,32 @@ export function MembersDialog({ session, onClose }: MembersDialogProps) {
   }, []);
   const confirmed = useLive(team, (tx) => tx.member.all(), [], { view: 'committed' });
   const [problem, setProblem] = useState<string>();
+  const [typed, setTyped] = useState('');
+  const wanted = typed.trim().toLowerCase();
+  const shown = members.filter(({ name, email }) => `${name}\n${email}`.toLowerCase().includes(wanted));
   return (
     <Dialog title="Members" testId="members-dialog" onClose={onClose} onSubmit={onClose}>
       <p className="hint">
         People appear here after their first sign-in. Administrators manage rooms and members, and
         can change every booking.
       </p>
+      {members.length > SHORT_LIST && (
+        <input
+          data-first
+          type="text"
+          inputMode="search"
+          value={typed}
+          placeholder="Find a name or an address"
+          aria-label="Find a name or an address"
+          data-testid="find-member"
+          onChange={(e) => setTyped(e.target.value)}
+          // Enter in this field would close the dialog.
+          onKeyDown={(e) => e.key === 'Enter' && e.preventDefault()}
+        />
+      )}
+      {shown.length === 0 && <p className="hint" role="status">Nobody has that name or address.</p>}
       <ul className="entries">
-        {members.map((member) => (
+        {shown.map((member) => (
           <MemberItem
             key={member.id}
             {...{ session, member }}

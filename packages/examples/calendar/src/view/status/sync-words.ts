@@ -118,7 +118,13 @@ export function waitingText(
       return 'Cancel a booking';
     case 'dismissCancelled':
     case 'dismissMoved':
+    case 'dismissInvitation':
+    case 'dismissNews':
       return 'Dismiss a notice';
+    case 'addFeed':
+      return 'Make an address to subscribe to';
+    case 'removeFeed':
+      return 'Revoke the address of a subscription';
     case 'move':
       return `Move ${title}`;
     case 'edit':
