@@ -19,6 +19,8 @@ export class MemoryNetwork {
   readonly #later: (task: () => void) => void;
   readonly #ends = new Map<string, MemoryNodeLinks>();
   readonly #cut = new Set<string>();
+  /** The nodes whose frames are lost in both directions, although their links seem to be up. */
+  readonly silent = new Set<string>();
 
   readonly channels: readonly NodeChannel[];
 
@@ -128,6 +130,7 @@ class MemoryNodeLinks implements NodeLinks {
       const end = this.#network.end(name);
       // Deliver the frame only if the link was not cut meanwhile.
       if (other === undefined || end?.lanes.get(laneOf(this.name, channel)) !== other) return;
+      if (this.#network.silent.has(name) || this.#network.silent.has(this.name)) return;
       end.#events?.frame(this.name, channel, bytes);
     });
     return true;

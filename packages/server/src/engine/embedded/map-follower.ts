@@ -1,7 +1,7 @@
 /**
  * Follows the map, which says which nodes should have which partition, and passes it to the groups
  * of this node. The map is a space of the system group. If there is none yet, the leader of the
- * system group writes one as soon as all nodes of the operator's list are linked and vote.
+ * system group writes one as soon as all nodes of the operator's list vote and answer.
  */
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import { partitionsStatus, togetherIgnored, type PartitionsStatus } from '../../cluster/status/partitions-status.js';
@@ -346,15 +346,27 @@ export class MapFollower {
 
   #maybeFound(): void {
     if (!this.#system.isLeading || this.#awaited().length > 0 || this.#isFounding) return;
-    const { group } = this.#system;
+    const founding = this.#founding(this.#parts.count ?? PARTITIONS);
+    const number = this.#system.configuration?.number;
+    const members = founding.nodes.map(({ member }) => member);
     this.#isFounding = true;
+    // A node may have lost its disk although its link still seems to be up.
+    this.#system.rollCall(members, (areAllThere) => {
+      const isUnchanged = this.#system.configuration?.number === number;
+      if (areAllThere && isUnchanged && !this.#isOver) this.#foundWhenLevel(founding);
+      else this.#isFounding = false;
+    });
+  }
+
+  #foundWhenLevel(founding: Founding): void {
+    const { group } = this.#system;
     group.barrier((committedSlot = Infinity) => {
       // A new leader writes the last commits to its state a moment later. Until then, a space may
       // be missing there. The partitions would be made as if it did not exist, and would hide it.
       const isLevel = group.appliedSlot >= committedSlot;
       this.#parts.moving.read(SYSTEM_GROUP, hasSpaces, (isInUse) => {
         this.#isFounding = false;
-        if (isInUse === true || (isInUse === false && isLevel)) this.#found(isInUse);
+        if (isInUse === true || (isInUse === false && isLevel)) this.#found(founding, isInUse);
       });
     });
   }
@@ -363,12 +375,12 @@ export class MapFollower {
    * Writes the first map. `isInUse`: the system group has spaces already. The map then begins
    * without partitions, and regroupings move the spaces into new groups.
    */
-  #found(isInUse: boolean): void {
-    const partitions = this.#parts.count ?? PARTITIONS;
+  #found(founding: Founding, isInUse: boolean): void {
+    const { partitions } = founding;
     // An older node would take a group with many slots for one with a single slot.
     const isOld = this.#system.group.unreadableBy(SLOTS_FORMAT).length > 0;
     const rowsOf = isOld ? firstRowsOfOneSlot : firstRows;
-    const rows = isInUse ? [] : rowsOf(this.#founding(partitions));
+    const rows = isInUse ? [] : rowsOf(founding);
     const args: PartitionMapRows = { partitions, rows, together: this.#parts.together };
     this.#parts.logger.log('info', 'partitions-made', { partitions });
     this.#system.group.server.writeMap({ name: 'found', args });

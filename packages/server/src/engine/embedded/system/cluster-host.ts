@@ -107,6 +107,8 @@ const TICK_MS = 200;
  * does not answer in this time, it may be gone.
  */
 const BARRIER_MS = 500;
+/** How long `rollCall` waits. A cluster with slower links could not keep a leader. */
+const ROLL_CALL_MS = 2_000;
 /**
  * How long this server waits for the leader to carry out an operator's command. The leader needs a
  * majority for it. The command line waits a little longer than this.
@@ -144,7 +146,7 @@ export class ClusterHost {
   readonly #bulkUp = new Set<string>();
   readonly #positions = new Map<string, HeardPosition>();
   readonly #orders: OpenQuestions<OrderResult>;
-  readonly #barriers: OpenQuestions<number | undefined>;
+  readonly #barriers: OpenQuestions<number | undefined | 'silent'>;
   readonly #complaints = new Complaints();
   /** The leader and the counts at the last tick. */
   #seen: Contact & { readonly leader?: MemberId | undefined } = {
@@ -304,7 +306,28 @@ export class ClusterHost {
   barrierOf(leader: MemberId, done: (slot: number | undefined) => void): void {
     const name = this.#nameByMember.get(leader);
     if (name === undefined) return done(undefined);
-    const tag = this.#barriers.ask(done, { ms: BARRIER_MS, answer: undefined });
+    this.#askBarrier(name, BARRIER_MS, (slot) => done(slot === 'silent' ? undefined : slot));
+  }
+
+  /**
+   * Finds out whether all these members are running now. A link doesn't prove that, because it
+   * outlasts a machine that has lost its power. Nodes of every version answer a `barrier`, even if
+   * they don't lead.
+   */
+  rollCall(members: readonly Member[], done: (areAllThere: boolean) => void): void {
+    const others = members.filter(({ id }) => id !== this.#machine?.id);
+    const answers: boolean[] = [];
+    if (others.length === 0) return done(true);
+    for (const { id, name } of others) {
+      this.#askBarrier(name, ROLL_CALL_MS, (slot) => {
+        answers.push(slot !== 'silent' && this.#machine?.heard.get(name)?.id === id);
+        if (answers.length === others.length) done(!answers.includes(false));
+      });
+    }
+  }
+
+  #askBarrier(name: string, ms: number, done: (slot: number | undefined | 'silent') => void): void {
+    const tag = this.#barriers.ask(done, { ms, answer: 'silent' });
     this.#tell(name, { kind: 'barrier', tag });
   }
 

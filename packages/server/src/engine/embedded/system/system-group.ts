@@ -130,6 +130,11 @@ export class SystemGroup {
     return machine?.id === id || machine?.heard.get(name)?.id === id;
   }
 
+  /** See `ClusterHost.rollCall`. */
+  rollCall(members: readonly Member[], done: (areAllThere: boolean) => void): void {
+    this.#cluster.rollCall(members, done);
+  }
+
   /** What a node says about its place. Undefined: it is not linked. */
   labelsOf(name: string): NodePlace | undefined {
     if (name === this.#parts.node) return placeOf(this.#parts);

@@ -101,6 +101,11 @@ export class DividingCluster extends VirtualCluster {
     this.network.cut(a, b);
   }
 
+  /** From now on the node hears and says nothing, but the others do not see its links end. */
+  silence(name: string): void {
+    this.network.silent.add(name);
+  }
+
   readinessOf(name: string): NodeReadiness | undefined {
     return this.#runs.get(name)?.node.readiness();
   }
@@ -321,6 +326,7 @@ export class DividingCluster extends VirtualCluster {
     this.#runs.delete(name);
     for (const store of run?.stores ?? []) store.die(false);
     run?.stopLinks();
+    this.network.silent.delete(name);
     this.#machines.get(name)?.segments.crash(() => false);
     this.ended(name);
   }
