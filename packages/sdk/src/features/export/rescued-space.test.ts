@@ -5,7 +5,7 @@ import {
 import { encodeUpdate, type SpaceId, type Update } from '../../protocol/index.js';
 import { updatesIn } from '../../protocol/exchange/bundle.js';
 import { ownPendingMax } from '../../protocol/data/limits.js';
-import { committed, foreign, OneSpace } from '../../replica/testing/one-space.js';
+import { committed, foreign, OneSpace, replicaId } from '../../replica/testing/one-space.js';
 import { Primary } from '../../replica/testing/primary.js';
 import { shelfApp } from '../../replica/testing/shelf-app.js';
 import { CarriedUpdate } from './carried-update.js';
@@ -301,6 +301,46 @@ describe('an id that a set-back device has used twice', () => {
     copy.space.receiveBase({ ...server.base(), outcomesSince: 0 });
 
     expect(receipt.outcome).toEqual({ kind: 'unknown' });
+  });
+
+  test('does not count as applied if the copies have only retried updates, and the same one last', () => {
+    const original = new OneSpace(shelfApp);
+    const copy = new OneSpace(shelfApp);
+    const retry = ({ space }: typeof copy, seq: number) =>
+      space.mutate('put', item(`lost ${seq}`), seq, { formerly: { replica: replicaId('former'), seq } });
+    retry(original, 1);
+    const receipt = retry(copy, 2);
+    for (const one of [original, copy]) retry(one, 3);
+    const server = new Primary(shelfApp, 'h', { user: () => 'ann' });
+    server.receive(original.space.tentative);
+    while (server.commit(0));
+
+    copy.space.receiveBase({ ...server.base(), outcomesSince: 0 });
+
+    expect(receipt.outcome).toEqual({ kind: 'unknown' });
+  });
+
+  test('does not count as applied because a download has given the same imported update a new id in both copies', () => {
+    const original = new OneSpace(shelfApp);
+    const copy = new OneSpace(shelfApp);
+    const laptop = new OneSpace(shelfApp, 'laptop');
+    laptop.mutate('put', item('imported'));
+    const server = new Primary(shelfApp, 'h', { user: () => 'ann' });
+    server.receive([foreign(['laptop', 1, 1], ['put', item('under the same id')])]);
+    server.commit(0);
+    const [, receipt] = [original, copy].map(({ space }, index) => {
+      const formerly = { replica: replicaId('former'), seq: index + 1 };
+      const retried = space.mutate('put', item(`lost ${index}`), 500, { formerly });
+      takeUnsynced(fileOf(laptop), space);
+      space.receiveBase(server.base());
+      return retried;
+    });
+    server.receive(original.space.tentative);
+    while (server.commit(0));
+
+    copy.space.receiveBase({ ...server.base(), outcomesSince: 0 });
+
+    expect(receipt?.outcome).toEqual({ kind: 'unknown' });
   });
 
   test('is left to the server to judge, if the reader knows nothing of its replica', () => {

@@ -215,8 +215,8 @@ function contextAfter(
     ...context, awaited, seen, ...(aheadMs !== undefined && { aheadMs }),
     ...(sawFailedRow && { sawFailedRow }),
     ...(known && { spaces: known }), ...(dates && { dates }), ...(lost && { lost }),
-    // Nobody has watched for a commit under the first id since the last reissue.
-    ...((old.formerly ?? isUnsure) && { isUnsure: true }),
+    // Nobody has watched for a commit under the first id since the last reissue or export.
+    ...((old.formerly ?? isUnsure ?? old.rescued) && { isUnsure: true }),
     ...(was && { was: { ...was, isLost: undefined, ...rest } }),
   };
 }
