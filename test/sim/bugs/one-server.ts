@@ -273,7 +273,7 @@ const bugs: readonly ListedBug[] = [
     what: 'a replica silently drops updates that a restored server has forgotten',
     breaks: 'users hear what a restored server has forgotten',
     file: `${sdk}/replica/identity/history-change.ts`,
-    find: 'if (gone !== undefined) this.#rollBack(gone);',
+    find: 'if (gone !== undefined) this.#rollBack(gone, before);',
     put: 'void gone;',
   },
   {

@@ -6,7 +6,7 @@
 import { OUTCOME_TABLE } from '../../model/index.js';
 import * as limits from '../../protocol/data/limits.js';
 import {
-  byReplica, highest, isRecoveringHistory, realHistory, updateKey,
+  byReplica, highest, isRecoveringHistory, ledgerLineOf, realHistory, updateKey,
 } from '../../protocol/index.js';
 import type {
   CommitEntry, LedgerLine, OxbowError, ReplicaId, Update, UpdateId,
@@ -112,18 +112,37 @@ export class HistoryChange {
     return rolledBack({
       before, after, tables, user, kept: own, isOwn: (id) => isKnown(id) || older.has(id),
       returns: isRecoveringHistory(history) ? mayReturn : undefined,
+      forked: this.#forkedIds(own, before),
     });
+  }
+
+  /**
+   * The replica ids whose last update in the new history is not the one that we know under its
+   * number, or is one of ours that we have never made. Only the leader tab can tell the latter.
+   */
+  #forkedIds(own: readonly CommitEntry[], before: Ledger): ReplicaId[] {
+    const { ledger, conflicts, layers: { log }, ids, isLeaderTab } = this.#state;
+    const times = new Map<string, number | undefined>();
+    for (const { id, askedAt } of conflicts.list) times.set(updateKey(id), askedAt);
+    for (const line of [...own.map(ledgerLineOf), ...before.lines()]) {
+      times.set(updateKey(line), line.madeAt);
+    }
+    return ledger.lines().filter((line) => {
+      const at = times.get(updateKey(line)) ?? log.get(line)?.update.at;
+      if (at !== undefined) return at !== (line.madeAt ?? at);
+      return isLeaderTab && ids.isOurs(line.replica) && line.seq > before.seqOf(line.replica);
+    }).map(({ replica }) => replica);
   }
 
   /** Keeps the own commits that the new rows include, and marks those that must return. */
   setAside(own: readonly CommitEntry[], gone: RolledBack | undefined): void {
-    const { ledger, csn, erasedCsn } = this.#state;
+    const { csn, erasedCsn } = this.#state;
     const young = new Set(withinRoom(this.#state, own).filter((entry) => entry.csn > erasedCsn));
     this.#settler.setRecoverableCommits(own.flatMap((entry) => {
       const { id, body } = entry;
       const was = body?.context.was;
       const returns = gone?.returning.has(entry) ?? isLost(entry);
-      const isIncluded = !gone || (id.seq <= ledger.seqOf(id.replica) && entry.csn <= csn);
+      const isIncluded = !gone || (!gone.isGone(id) && entry.csn <= csn);
       if (!returns && !(isIncluded && young.has(entry))) return [];
       const isMarked = was === undefined || returns === isLost(entry);
       return withoutRows(isMarked ? entry : withPlace(entry, { ...was, isLost: returns }));
@@ -134,7 +153,7 @@ export class HistoryChange {
   updateConflicts(before: Ledger, gone: RolledBack | undefined): void {
     const { ledger: after, layers: { base: tables }, user } = this.#state;
     const isThere = isThereAfter({ before, after, tables, user });
-    if (gone !== undefined) this.#rollBack(gone);
+    if (gone !== undefined) this.#rollBack(gone, before);
     this.dropRolledBack((record) => {
       const isBack = isThere(record.firstId ?? record.id, record.askedAt);
       if (isBack === undefined) this.#settler.putConflict(inDoubt(record));
@@ -147,12 +166,12 @@ export class HistoryChange {
    * A server was restored from a backup and has lost own updates that were committed. Lists them as
    * conflicts, so that the user can repeat them.
    */
-  #rollBack({ records, forgotten }: RolledBack): void {
-    const { ledger, undos, isLeaderTab, csn, deletedCsn } = this.#state;
-    const isGone = (id: UpdateId): boolean => id.seq > ledger.seqOf(id.replica);
+  #rollBack({ records, forgotten, isGone }: RolledBack, before: Ledger): void {
+    const { undos, isLeaderTab, csn, deletedCsn } = this.#state;
     undos.rollBack(isGone);
-    // A newer backup, or the end of a split, may bring back what an earlier history had lost.
-    this.dropRolledBack(({ id }) => !isGone(id));
+    // A newer backup, or the end of a split, may bring back what an earlier history had lost. But a
+    // number that was in use while the update was listed belongs to the update of a copy.
+    this.dropRolledBack(({ id }) => !isGone(id) && id.seq > before.seqOf(id.replica));
     for (const record of records) {
       this.#settler.putConflict(record);
       const { undoes: id, name, version, args } = record;

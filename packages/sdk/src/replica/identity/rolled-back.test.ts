@@ -337,3 +337,41 @@ test.each(USES_BY_COPY)('a lost update stays listed when a copy uses its first i
 
   expect(world.inbox).toEqual([['lost', outcome]]);
 });
+
+/** The commits me/1 and me/2, and a restored server on which a copy has used `count` numbers. */
+function lostUnderUsedNumbers(count: number) {
+  const world = new Restored();
+  world.put('1');
+  world.put('2');
+  world.sync();
+  world.primary.rollBack(0, 'restored');
+  const without = world.primary.base();
+  for (let seq = 1; seq <= count; seq++) {
+    world.primary.receive([foreign(['me', seq, seq], ['put', item(`copy ${seq}`, 'a')])]);
+    world.primary.commit(0);
+  }
+  return { world, without };
+}
+
+test.each([
+  { count: 1, inbox: [['1', 'unknown'], ['2', 'rolled-back']] },
+  { count: 2, inbox: [['1', 'unknown'], ['2', 'unknown']] },
+  { count: 3, inbox: [['1', 'unknown'], ['2', 'unknown']] },
+])('lost commits are listed although a copy has used $count of their numbers since the restore', ({ count, inbox }) => {
+  const { world } = lostUnderUsedNumbers(count);
+
+  world.one.space.receiveBase(world.primary.base());
+
+  expect(world.inbox).toEqual(inbox);
+  expect(world.one.errors).toEqual([]);
+});
+
+test('lost commits stay listed when further restores bring the updates of a copy under their numbers', () => {
+  const { world, without } = lostUnderUsedNumbers(2);
+  world.one.space.receiveBase(without);
+
+  for (const history of ['second', 'third']) {
+    world.one.space.receiveBase({ ...world.primary.base(), history });
+    expect(world.inbox).toEqual([['1', 'unknown'], ['2', 'rolled-back']]);
+  }
+});

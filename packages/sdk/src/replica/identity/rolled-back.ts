@@ -19,7 +19,9 @@ export interface RolledBack {
   /** How many more updates were lost, of which we know only that they existed. */
   readonly forgotten: number;
   /** True if the rows include another run of a lost update, whose result may differ. */
-  readonly hasOtherRun?: boolean;
+  readonly hasOtherRun: boolean;
+  /** True unless the new history is known to have the update that we know under this id. */
+  readonly isGone: (id: UpdateId) => boolean;
 }
 
 export interface Restored {
@@ -29,6 +31,8 @@ export interface Restored {
   readonly before: Ledger;
   /** The same after the restore. */
   readonly after: Ledger;
+  /** The replica ids that a copy has used in the new history. Their numbers prove nothing. */
+  readonly forked?: readonly ReplicaId[];
   /**
    * True if updates of that replica were made here, under the present replica id or a former one.
    */
@@ -41,7 +45,9 @@ export interface Restored {
 }
 
 export function rolledBack(restored: Restored): RolledBack {
-  const { kept, before, after, isOwn, user, tables, returns } = restored;
+  const { kept, before, after, forked, isOwn, user, tables, returns } = restored;
+  const isUsed = ({ replica, seq }: UpdateId): boolean => seq <= after.seqOf(replica);
+  const isGone = (id: UpdateId): boolean => !isUsed(id) || forked?.includes(id.replica) === true;
   const isThere = isThereAfter(restored);
   // Imported rows may come without a record of the updates that have made them (import-mark.ts).
   const unknownUntil = Number(tables?.row('.import', keyText('import'))?.['unknownUntil'] ?? -1);
@@ -54,17 +60,17 @@ export function rolledBack(restored: Restored): RolledBack {
   const records: ConflictRecord[] = [];
   for (const entry of kept) {
     const { id, body } = entry;
-    if (!isOwnCommit(entry, isOwn, user) || id.seq <= after.seqOf(id.replica)) continue;
-    if (isOwn(id.replica)) forgotten--;
+    if (!isOwnCommit(entry, isOwn, user) || !isGone(id)) continue;
+    if (isOwn(id.replica) && !isUsed(id)) forgotten--;
     const record = recordOf(entry);
     if (record === undefined) continue;
     const isBack = isThere(body?.formerly ?? id, record.askedAt);
     if (isBack) hasOtherRun = true;
-    else if (entry.at <= unknownUntil) records.push(inDoubt(record));
+    else if (isUsed(id) || entry.at <= unknownUntil) records.push(inDoubt(record));
     else if (returns?.(entry)) returning.add(entry);
     else records.push(isBack === undefined ? inDoubt(record) : record);
   }
-  return { records, returning, forgotten, ...hasOtherRun && { hasOtherRun } };
+  return { records, returning, forgotten, hasOtherRun, isGone };
 }
 
 export const inDoubt = (record: ConflictRecord): ConflictRecord =>
