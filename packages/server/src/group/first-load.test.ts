@@ -22,6 +22,20 @@ it.each([
   expect([bob.entries('team').length > 0, bob.all('transfer').length > 0]).toEqual([getsCommits, !getsCommits]);
 });
 
+it('a full download names the timestamp of its last commit', () => {
+  const server = new TestServer({ limits: { keptEntriesMax: 8 } }).start();
+  const ann = server.client('r1').open('team');
+  for (let at = 1; at <= 20; at++) {
+    server.timestampUs = server.now * 1_000 + 4_000 + at;
+    ann.bring('team', ann.update('add', { id: 'c', by: 1 }));
+    server.settle();
+  }
+
+  const bob = server.client('r2', 'bob').open('team');
+
+  expect(bob.all('transfer')).toMatchObject([{ timestampUs: server.timestampUs }]);
+});
+
 describe('a first load that was interrupted while others wrote', () => {
   function interrupted() {
     const server = new TestServer({ limits: { keptEntriesMax: 8 } }).start();

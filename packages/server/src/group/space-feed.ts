@@ -455,7 +455,7 @@ function withUser(line: LedgerLine, { replica, user }: Author): LedgerLine {
 const refused = (code: string, message: string): Reception => ({ kind: 'refused', code, message });
 
 function baseOf(
-  { head, tables, outcomesSince, deletedCsn, erasedCsn, returningCsn }: StateSnapshot,
+  { head, tables, outcomesSince, deletedCsn, erasedCsn, returningCsn, timestampUs }: StateSnapshot,
   { history, names, ledger, shared }: {
     readonly history: string; readonly names: readonly string[];
     readonly ledger: readonly LedgerLine[]; readonly shared: SharedPages;
@@ -469,6 +469,7 @@ function baseOf(
     deletedCsn,
     erasedCsn,
     returningCsn,
+    timestampUs,
     ledger: deletedCsn === undefined ? ledger : ledger.map((line) => withUser(line, author)),
     *pages(): Generator<SnapshotPage, void, undefined> {
       for (const table of names) {

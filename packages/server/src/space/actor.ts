@@ -274,6 +274,7 @@ export class SpaceActor {
         head: this.#head, ledger: new LedgerCopy(ledger), tables: this.#tables.clone(),
         outcomesSince: this.#outcomes.since, deletedCsn: this.#deleted?.csn,
         erasedCsn: this.#outcomes.erased?.csn, returningCsn: this.#returningCsn,
+        timestampUs: this.#inFlight.at(-1)?.timestampUs ?? this.#chosenUs,
       }),
     });
   }

@@ -32,6 +32,8 @@ export interface StateSnapshot {
   readonly erasedCsn?: number | undefined;
   /** See `BaseSnapshot.returningCsn`. */
   readonly returningCsn?: number | undefined;
+  /** The timestamp of the last commit, if it has one. */
+  readonly timestampUs?: number | undefined;
 }
 
 export class GivenSnapshot {

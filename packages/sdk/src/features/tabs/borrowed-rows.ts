@@ -91,8 +91,12 @@ function committedPart(
   { stored, layout, damage }: SpaceReading, replica: ReplicaId,
 ): SpaceReading | undefined {
   if (stored === undefined || damage?.base === true) return undefined;
-  const { head: { history, csn, at, lamport, unreturning }, tables, ledger, entries } = stored;
-  const head = { history, csn, at, lamport, replica, ...(unreturning && { unreturning }) };
+  const { tables, ledger, entries } = stored;
+  const { history, csn, at, lamport, unreturning, baseUs } = stored.head;
+  const head = {
+    history, csn, at, lamport, replica, ...(unreturning && { unreturning }),
+    ...(baseUs && { baseUs }),
+  };
   const rows = { head, tables, ledger, entries, updates: [], conflicts: [], undos: [], issued: 0 };
   return { stored: rows, layout, damage: undefined };
 }

@@ -81,9 +81,9 @@ export class TransferReceiver {
   complete(end: Transferred): ReceivedBase | undefined {
     if (end.csn !== this.head.csn || end.pages !== this.#nextIndex) return undefined;
     const { history, csn, at, lamport, outcomesSince, deletedCsn, erasedCsn } = this.head;
-    const { returningCsn } = this.head;
+    const { returningCsn, timestampUs } = this.head;
     const head = { history, csn, at, lamport, outcomesSince, deletedCsn, erasedCsn, returningCsn };
-    return { ...head, ledger: this.#ledger, pages: this.#pages };
+    return { ...head, timestampUs, ledger: this.#ledger, pages: this.#pages };
   }
 }
 

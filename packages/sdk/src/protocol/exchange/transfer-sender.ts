@@ -50,13 +50,14 @@ export class TransferSender {
 
   offer(): number {
     const { history, csn, at, lamport, outcomesSince, deletedCsn, erasedCsn } = this.snapshot;
-    const { returningCsn = csn } = this.snapshot;
+    const { returningCsn = csn, timestampUs } = this.snapshot;
     return this.#out({
       kind: 'transfer', space: this.#space, history, csn, at, lamport,
       ...(outcomesSince === undefined ? {} : { outcomesSince }),
       ...(deletedCsn === undefined ? {} : { deletedCsn }),
       ...(erasedCsn ? { erasedCsn } : {}),
       ...(returningCsn < csn && { returningCsn }),
+      ...(timestampUs && { timestampUs }),
     });
   }
 

@@ -148,6 +148,8 @@ function readRareMessage(kind: Rare, fields: Fields): Message {
         ...(fields.erasedCsn !== undefined && { erasedCsn: integer(fields.erasedCsn, 'erasedCsn') }),
         ...(fields.returningCsn !== undefined
           && { returningCsn: integer(fields.returningCsn, 'returningCsn') }),
+        ...(fields.timestampUs !== undefined
+          && { timestampUs: integer(fields.timestampUs, 'timestampUs') }),
       };
     case 'have':
       return {

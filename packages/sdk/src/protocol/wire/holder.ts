@@ -27,6 +27,8 @@ export interface BaseSnapshot {
   readonly erasedCsn?: number | undefined;
   /** The last of these commits that a device could bring back in a recovery. Default: `csn`. */
   readonly returningCsn?: number | undefined;
+  /** The timestamp of the last commit. A recovery places the work that follows it by this time. */
+  readonly timestampUs?: number | undefined;
   /** The pages, sorted by table and key. Each page is created on demand. */
   pages(): Iterator<SnapshotPage>;
 }

@@ -213,6 +213,8 @@ export interface Transfer {
   readonly erasedCsn?: number;
   /** See `BaseSnapshot.returningCsn`. */
   readonly returningCsn?: number;
+  /** See `BaseSnapshot.timestampUs`. */
+  readonly timestampUs?: number;
   /**
    * The csn at which the space was last deleted. A replica with fewer commits must drop its rows.
    * Absent: the space was never deleted.

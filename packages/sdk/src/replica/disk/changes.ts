@@ -53,6 +53,8 @@ export interface SpaceHead {
   readonly anew?: VersionVector;
   /** The commits just before the recent log that no device would bring back in a recovery. */
   readonly unreturning?: readonly [after: number, through: number];
+  /** The `timestampUs` of the last full download, whose commits are not in the recent log. */
+  readonly baseUs?: number;
 }
 
 /**

@@ -51,12 +51,15 @@ export function priorAt(state: Committer, csn: number, replica?: string): PriorC
 
 export const timeUsOf = ({ timestampUs, at }: CommitEntry): number => timestampUs ?? at * 1_000;
 
+export const lastTimestampUs = ({ kept, csn }: Committer): number | undefined =>
+  kept.at(csn)?.timestampUs ?? kept.baseUs;
+
 /**
  * A time after all commits that are here. The date of the last one is not enough, because the
  * timestamp of a commit over several partitions is chosen later than its date.
  */
-export const timeUsAfter = ({ kept, csn, at }: Committer): number =>
-  Math.max((at + 1) * 1_000, (kept.at(csn)?.timestampUs ?? 0) + 1);
+export const timeUsAfter = (state: Committer): number =>
+  Math.max((state.at + 1) * 1_000, (lastTimestampUs(state) ?? 0) + 1);
 
 export function withPlace(entry: CommitEntry, was: FormerPlace | undefined): CommitEntry {
   const { body } = entry;

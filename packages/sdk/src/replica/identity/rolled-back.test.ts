@@ -298,6 +298,19 @@ test('for a recovery, a pending update is placed after the timestamp of the last
   expect(one.space.tentative[0]?.context.was?.us).toBeGreaterThan(seen.timestampUs);
 });
 
+test('for a recovery, a pending update is placed after the timestamp of rows that came in a full download', () => {
+  const one = new OneSpace(shelfApp);
+  const timestampUs = 14_001;
+  one.space.receiveBase({ history: 'h', csn: 1, at: 10, timestampUs, lamport: 1, ledger: [], pages: [] });
+  one.mutate('put', item('2', 'a'));
+  one.write();
+  one.restart();
+
+  one.space.receiveBase(new Primary(shelfApp, 'restored-recover').base());
+
+  expect(one.space.tentative[0]?.context.was?.us).toBeGreaterThan(timestampUs);
+});
+
 /** A commit of 'lost' that had the id me/1 first, and a restored server that lacks it. */
 function reissuedAndLost() {
   const world = new Restored();

@@ -29,6 +29,8 @@ export class RecentLog {
   #older: { readonly all: readonly CommitEntry[] };
   /** See `SpaceHead.unreturning`. */
   unreturning: readonly [after: number, through: number] | undefined;
+  /** See `SpaceHead.baseUs`. */
+  baseUs: number | undefined;
   /** The commits that are about to be added together with those of other spaces, by their csn. */
   readonly arriving = new Map<number, CommitEntry>();
 

@@ -187,6 +187,7 @@ export class SpaceState<A extends AppDefinition> implements Holding {
       neighbours,
     };
     this.kept.unreturning = head?.unreturning;
+    this.kept.baseUs = head?.baseUs;
     for (const entry of stored?.entries ?? []) this.kept.add({ entry });
     this.refusals = this.refusalsSince(stored?.ledger ?? [], () => this.kept.entries());
   }
@@ -217,10 +218,11 @@ export class SpaceState<A extends AppDefinition> implements Holding {
   }
 
   get head(): SpaceHead {
-    const { history, csn, at, committedLamport: lamport, kept: { unreturning } } = this;
+    const { history, csn, at, committedLamport: lamport, kept: { unreturning, baseUs } } = this;
     const { profile: replica, lost, former, anew } = this.ids;
     return {
       history, csn, at, lamport, replica, ...(unreturning && { unreturning }),
+      ...(baseUs && { baseUs }),
       ...(lost !== undefined && { lost }), ...(former.length > 0 && { former, anew }),
     };
   }

@@ -80,6 +80,8 @@ export class TestServer {
   lacksTime = false;
   /** True: the server cannot tell whether a timestamp has passed. */
   isUnbound = false;
+  /** The timestamp of the next commits. Default: they have none. */
+  timestampUs: number | undefined;
   /** See `CommitLog.awaitsTime`. */
   awaitsTime = false;
   /** How far `now` has jumped ahead of `GroupConfig.date`. */
@@ -125,6 +127,7 @@ export class TestServer {
         },
         limits: this.limits,
         unreadableBy: () => this.outdated,
+        timestamp: () => this.timestampUs,
         lacksTime: () => this.lacksTime,
         hasPassed: () => (this.isUnbound ? false : undefined),
         awaitsTime: () => this.awaitsTime,
