@@ -68,7 +68,9 @@ export function* searchBookings(
       return { booking, room, byName: nameOf(booking.by) };
     }).filter(matches);
     for (const { booking } of added) matched.add(booking.id);
-    const found = [...result.found, ...added].sort((a, b) => nearer(a.booking, b.booking)).slice(0, max);
+    const found = [...result.found, ...added]
+      .sort((a, b) => nearer(a.booking, b.booking))
+      .slice(0, max);
     result = { found, more: matched.size - found.length };
     yield result;
   }

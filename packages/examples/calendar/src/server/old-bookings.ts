@@ -71,13 +71,15 @@ const cancelledBookings: Batch = (tx, limit) => {
 
 /** An agenda stays while a notice still offers to book its meeting again. */
 const formerAgendas: Batch = (tx, limit) => {
-  const old = firstOf(tx.formerAgenda.index('byAge').before([limit]), ({ id }) => !tx.cancelled.has(id));
+  const cancelledBefore = tx.formerAgenda.index('byAge').before([limit]);
+  const old = firstOf(cancelledBefore, ({ id }) => !tx.cancelled.has(id));
   deleteAgendas(tx, old);
   return old.length > 0;
 };
 
 const personalRows: Batch = (tx, limit) => {
-  const meetings = firstOf(tx.engagement.index('byStart').before([limit]), ({ end }) => end < limit);
+  const begunBefore = tx.engagement.index('byStart').before([limit]);
+  const meetings = firstOf(begunBefore, ({ end }) => end < limit);
   const news = firstOf(tx.news.scan(), ({ slot }) => slot.end < limit);
   for (const { id } of meetings) tx.engagement.delete(id);
   for (const { id } of news) tx.news.delete(id);
@@ -99,7 +101,8 @@ export async function deleteOldBookings(
   async function repeat(space: string, batch: Batch): Promise<void> {
     while (!signal.aborted) {
       const options = { id: randomUUID(), ...PATIENCE };
-      const done = await backend.transact([space], options, (spaces) => batch(spaces.in(space), limit));
+      const done = await backend.transact([space], options, (spaces) =>
+        batch(spaces.in(space), limit));
       if (done.kind !== 'applied') throw new Error(`A deletion in ${space} was not saved (${done.kind}).`);
       if (!done.result) return;
     }
@@ -114,7 +117,8 @@ export function keepDeleting(
   backend: Backend, months: number, onError: (error: unknown) => void,
 ): () => Promise<void> {
   const stopping = new AbortController();
-  const run = (): Promise<void> => deleteOldBookings(backend, months, stopping.signal).catch(onError);
+  const run = (): Promise<void> =>
+    deleteOldBookings(backend, months, stopping.signal).catch(onError);
   let running = run();
   const timer = setInterval(() => void (running = running.then(run)), DAY_MS);
   return () => {

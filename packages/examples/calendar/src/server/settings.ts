@@ -125,7 +125,8 @@ export function settingsOf(env: Environment): Settings {
     throw new Error(`Correct these settings in .env or in the environment:\n  ${problems.join('\n  ')}`);
   return {
     name: given('CALENDAR_NAME') ?? origin.hostname,
-    origin, issuer, clientId, clientSecret, trustsEmail, allowed, admins, keepMonths, port, adminPort,
+    origin, issuer, clientId, clientSecret, trustsEmail, allowed, admins, port, adminPort,
+    keepMonths,
     data: given('DATA') ?? '.data',
     host: given('HOST') ?? 'localhost',
     adminToken: given('ADMIN_TOKEN'),

@@ -50,7 +50,8 @@ function Option({ id, found, chosen, now, onGo }: OptionProps) {
   );
 }
 
-function summaryOf(query: string, { found: { length: count }, more, isComplete }: Searching): string {
+function summaryOf(query: string, { found, more, isComplete }: Searching): string {
+  const count = found.length;
   if (query.trim() === '') return 'Search past and future bookings by title, room, person, notes or agenda.';
   if (!isComplete) return 'Searching…';
   if (count === 0) return 'Nothing found.';
