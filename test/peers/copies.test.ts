@@ -111,7 +111,8 @@ describe('an update that a peer has seen, and whose number a copy has used', () 
     write(bob, 'setMoney', { other: 2 });
     write(copy, 'add', { id: 'c', by: 1 }, 'other');
     comeBack(copy);
-    const resume = bob.machine.joint.order.hold('all');
+    const resume = bob.machine.joint?.order.hold('all');
+    assert(resume);
     comeBack(bob);
 
     resume();
