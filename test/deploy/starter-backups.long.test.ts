@@ -3,7 +3,6 @@ import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { teamSpace } from '../../packages/create-oxbow/template/src/app/base.js';
 import { startMailbox } from '../install/mailbox.js';
 import { INSTALL_MS, root } from '../install/programs.js';
 import {
@@ -54,10 +53,10 @@ test('a restore repeats a deletion, unless it leaves out the recovery', async ()
   }
   expect(workspacesOf(await restoreWith('npm run restore'))).toEqual([]);
   expect(await site.run('npm run restore --without-recovery')).toEqual(failure('Put -- before the flag'));
-  const phone = await restoreWith('npm run restore -- --without-recovery');
+  const phone = await restoreWith(`npm run restore -- ${site.saved()[0]} --without-recovery && npm run backup`);
   expect(workspacesOf(phone)).toEqual([{ id, name: 'Archive' }]);
   expect(await readJob(phone, id)).toEqual(job);
-  await (await phone.replica.open(teamSpace(id))).mutate.add({ id: 'new', title: 'New' }).until('committed');
+  expect(ann.home.conflicts.map(({ outcome }) => outcome.kind)).toContain('rolled-back');
 }, TEST_MS);
 
 test('the operator gets an email with the cause if a backup fails or hangs, and none otherwise', async () => {

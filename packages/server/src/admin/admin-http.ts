@@ -12,7 +12,7 @@ import { Readable } from 'node:stream';
 import { json as readJson } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isFileId, isSpaceId, OxbowError } from '@oxbow/sdk/protocol';
+import { fileRules, isFileId, isSpaceId, OxbowError } from '@oxbow/sdk/protocol';
 import type { FileId, Piece, SpaceId } from '@oxbow/sdk/protocol';
 import { isNodeName } from '../cluster/node-name.js';
 import { ALL_NODES, type ErasedPlace, type NodeErased } from '../cluster/order.js';
@@ -25,7 +25,8 @@ import {
 } from '../backup/space-figures.js';
 import { paced } from '../backup/paced.js';
 import { isPlace, pieceOfName } from '../files/chunk-store.js';
-import { answerImport, answerRewind, type GiveImport, type GiveRewind } from './import-http.js';
+import type { Reply } from '../files/file-routes.js';
+import { answerImport, answerRewind, bodyOf, type GiveImport, type GiveRewind } from './import-http.js';
 import { statusPage } from './status-page.js';
 
 export interface AdminOptions {
@@ -67,6 +68,10 @@ export interface FileOrders {
     file: { readonly space: SpaceId; readonly id: FileId; readonly place: string | undefined },
     piece: Piece,
   ): Promise<Uint8Array | undefined>;
+  /** Takes a piece as the upload of a device would, and gives the same reply. */
+  write(
+    file: { readonly space: SpaceId; readonly id: FileId }, piece: Piece, bytes: Uint8Array,
+  ): Promise<Reply>;
   /** Deletes the files that no row names, without the grace time. */
   collect(space: SpaceId): Promise<void>;
   /** Resolves when no node has bytes of deleted files. More errors: `node-unreachable`. */
@@ -93,7 +98,8 @@ const SPACE_ORDERS: Readonly<Record<string, SpaceOrder['kind']>> = {
   '/cluster/space/delete': 'delete-space',
   '/cluster/space/forget-history': 'forget-history',
 };
-const FILE_PATHS = new Set(['piece', 'collect', 'sweep', 'adopt'].map((word) => `/cluster/files/${word}`));
+const FILE_PATHS = new Set(['piece', 'upload', 'collect', 'sweep', 'adopt']
+  .map((word) => `/cluster/files/${word}`));
 const SPACE_PARTS: Readonly<Record<string, SpacePart>> = {
   '/cluster/space': 'details',
   '/cluster/space/rows': 'rows',
@@ -278,14 +284,17 @@ async function patiently(step: () => Promise<void>): Promise<void> {
   }
 }
 
-/** `piece` takes `?name=&id=&place=&piece=`. `collect` and `sweep` take the `name` of a space. */
+/**
+ * `piece` and `upload` take `?name=&id=&piece=`, and `piece` also a `place`. `collect` and `sweep`
+ * take the `name` of a space.
+ */
 async function answerFiles(
-  { method }: IncomingMessage, response: ServerResponse, { pathname, searchParams }: URL,
+  request: IncomingMessage, response: ServerResponse, { pathname, searchParams }: URL,
   files: FileOrders,
 ): Promise<void> {
   const word = pathname.slice(pathname.lastIndexOf('/') + 1);
   const { name: space, id, place = '', piece: name = '' } = Object.fromEntries(searchParams);
-  if ((word === 'piece') === (method === 'POST')) {
+  if ((word === 'piece') === (request.method === 'POST')) {
     return json(response, 405, { code: 'method-not-allowed', message: 'Send commands with POST, and read everything else with GET.' });
   }
   if (word === 'adopt') {
@@ -295,13 +304,19 @@ async function answerFiles(
   if (!isSpaceId(space)) {
     return json(response, 400, { code: 'bad-space', message: `'${space ?? ''}' is not a valid space name.` });
   }
-  if (word !== 'piece') {
+  if (word === 'sweep' || word === 'collect') {
     await (word === 'sweep' ? files.sweep(space) : files.collect(space));
     return json(response, 200, { code: 'done', message: 'Done.' });
   }
   const piece = pieceOfName(name);
   if (!isFileId(id) || piece === undefined || !(place === '' || isPlace(place))) {
     return json(response, 400, { code: 'bad-request', message: 'Give the `id` of a file and its `piece`.' });
+  }
+  if (word === 'upload') {
+    const body = await bodyOf(request, fileRules({}).chunkBytes);
+    if (body === undefined) return json(response, 400, { code: 'bad-request', message: 'No piece is that long.' });
+    const reply = await files.write({ space, id }, piece, body);
+    return write(response, reply.status, { type: 'application/json', text: reply.body });
   }
   const bytes = await files.read({ space, id, place: place || undefined }, piece);
   if (bytes !== undefined) return write(response, 200, { type: 'application/octet-stream', text: bytes });

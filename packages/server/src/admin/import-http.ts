@@ -37,16 +37,24 @@ export async function answerImport(
   return ['code' in answer ? 409 : 200, answer];
 }
 
-/** Undefined: the body is too long, or no JSON. */
-async function jsonIn(request: AsyncIterable<Buffer>): Promise<unknown> {
+/** Returns undefined if the body is too long. */
+export async function bodyOf(
+  request: AsyncIterable<Buffer>, bytesMax: number,
+): Promise<Buffer | undefined> {
   const chunks: Buffer[] = [];
   let bytes = 0;
   for await (const chunk of request) {
     bytes += chunk.length;
-    if (bytes <= BODY_BYTES_MAX) chunks.push(chunk);
+    if (bytes <= bytesMax) chunks.push(chunk);
   }
+  return bytes > bytesMax ? undefined : Buffer.concat(chunks);
+}
+
+/** Undefined: the body is too long, or no JSON. */
+async function jsonIn(request: AsyncIterable<Buffer>): Promise<unknown> {
+  const body = await bodyOf(request, BODY_BYTES_MAX);
   try {
-    return bytes > BODY_BYTES_MAX ? undefined : exactJson(Buffer.concat(chunks).toString());
+    return body && exactJson(body.toString());
   } catch (error) {
     if (error instanceof SyntaxError) return undefined;
     throw error;

@@ -46,16 +46,26 @@ type Counted = { -readonly [Name in keyof SpaceFigures]: SpaceFigures[Name] } & 
  * again. Errors: `store-damaged`.
  */
 export async function listSpaces(snapshot: StateExport): Promise<readonly SpaceFigures[]> {
-  const spaces = new Map<number, Counted>();
-  try {
+  async function* chunks(): AsyncGenerator<Records> {
     let cursor: Uint8Array | undefined;
     do {
       const chunk = await readChunk(snapshot, cursor);
-      for (const { key, value } of decodeRecords(chunk.bytes, undefined)) count(spaces, key, value);
+      yield { records: decodeRecords(chunk.bytes, undefined) };
       cursor = chunk.next;
     } while (cursor !== undefined);
-  } finally {
-    snapshot.close();
+  }
+  return figuresIn(chunks()).finally(() => snapshot.close());
+}
+
+interface Records {
+  readonly records: readonly TravellingRecord[];
+}
+
+/** The same for the chunks of a snapshot or a backup. */
+export async function figuresIn(chunks: AsyncIterable<Records>): Promise<readonly SpaceFigures[]> {
+  const spaces = new Map<number, Counted>();
+  for await (const { records } of chunks) {
+    for (const { key, value } of records) count(spaces, key, value);
   }
   const present = [...spaces.values()].filter(({ wasDeleted, rows }) => !wasDeleted || rows > 0);
   return present.map(({ wasDeleted: _, ...figures }) => figures);

@@ -75,7 +75,7 @@ function isOn(variable: string, text: string): boolean {
  */
 const ALTERNATIVES = [
   ...['engine', 'enginePasswordFile', 'engineSchema', 'engineSynchronous', 'engineFailover']
-    .map((key) => ['data', 'url', key]),
+    .map((key) => ['data', 'url', 'backup', key]),
   ['devAuth', 'jwtSecretFile', 'jwtPublicKey', 'jwks'],
   ['cluster', 'peer'],
   ...['clusterTlsCa', 'clusterTlsCert', 'clusterTlsKey'].map((key) => ['clusterSecretFile', key]),

@@ -27,7 +27,8 @@ import { askNode, readNode, URL_FLAG, type NodeFlags } from './asking/ask-node.j
 import { exportPast } from './backup.js';
 import { openFolder } from './files/backup-files.js';
 import { eraseFiles, sweepKept, sweepStopped } from './files/erase-files.js';
-import { exportFiles, notingFiles } from './files/export-files.js';
+import { exportFiles, filesNamedIn, notingFiles } from './files/export-files.js';
+import { importFiles } from './files/import-files.js';
 import { filesOf } from './files/sources.js';
 import { folderOption, withStore, withStoreOptions, type StoreFlags } from './files/store-flags.js';
 import { withCount } from './import/counted-lines.js';
@@ -35,12 +36,14 @@ import { giveThrough, importFile, type ImportFlags } from './import/import-file.
 import { withDatabaseOptions } from './asking/database-flags.js';
 import { AT_FLAG, AT_HELP, readMoment } from './moment.js';
 import { rewind } from './rewind.js';
+import { exportBackedUp, listBackedUp } from './space-in-backup.js';
 import { findCommits, logText, reachOf, type LogFilter, type ReadLog } from './space-log.js';
 import { nodeIn, placeOf, type Place, type PlaceFlags } from './space-place.js';
 import { table } from './table.js';
 import { complain, say } from './program/terminal.js';
 
 interface SpaceFlags extends StoreFlags, PlaceFlags, LogFilter {
+  readonly backup?: string;
   readonly files?: string;
   readonly json?: boolean;
   readonly to?: string;
@@ -58,6 +61,8 @@ interface SpaceImportFlags extends SpaceFlags, Omit<ImportFlags, 'space' | 'appV
  * printed a warning then.
  */
 const EXIT_CAREFUL = 2;
+const BACKUP_FLAG = '--backup <file>';
+const BACKUP_HELP = 'a backup, instead of a server';
 const POLL_MS = 300;
 const OTHER_COPIES = 'Backups that were made before still have it: delete them when they are no longer needed.';
 const DATABASE_COPIES = 'The rows are deleted in the database, but Oxbow cannot scrub its files, its write-ahead log, its ' +
@@ -66,6 +71,7 @@ const DATABASE_COPIES = 'The rows are deleted in the database, but Oxbow cannot 
 export function spaceCommand(): Command {
   const command = new Command('space').description('Lists, shows, exports, imports, rewinds and erases single spaces.');
   command.addCommand(part('list', 'Prints all spaces: rows, size, last change.')
+    .option(BACKUP_FLAG, BACKUP_HELP)
     .option('--json', 'prints one line of JSON for each')
     .action((flags: SpaceFlags) => list(flags)));
   command.addCommand(part('show', 'Prints what is in one space, by table, and which node leads it.')
@@ -82,12 +88,14 @@ export function spaceCommand(): Command {
     .argument('<space>', 'its name')
     .option('--to <file>', 'file to write; nothing is overwritten (default: standard output)')
     .option(AT_FLAG, AT_HELP)
+    .option(BACKUP_FLAG, `${BACKUP_HELP}; give its folder of files as --files-store`)
     .addOption(folderOption('OXBOW_EXPORT_FILES', 'also saves the files that the rows name, in this folder'))
     .action((name: string, flags: SpaceFlags) => exportSpace(mustName(name), flags)));
   command.addCommand(ofNode(new Command('import'))
     .description('Loads rows that you have converted, or a file of `oxbow space export` or `group.export()`. It overwrites nothing, and may be repeated.')
     .argument('<file>', 'the file')
     .option('--space <name>', 'the space to fill, if the lines of the file name none')
+    .addOption(folderOption('OXBOW_IMPORT_FILES', 'also uploads the files that the rows name, from this folder of export --files'))
     .option('--dry-run', 'checks the whole file against the server, and writes nothing')
     .option('--app-version <n>', 'the version of the app that wrote the rows (default: what the file says, or that of the server)')
     .addOption(new Option('--dates <as>', 'what texts like dates are, if neither the file nor a schema says it').choices(['dates', 'text']))
@@ -122,12 +130,21 @@ const erasing = (name: string, description: string): Command =>
     .option('--yes', 'does not ask whether you are sure');
 
 async function list(flags: SpaceFlags): Promise<void> {
-  const place = placeOf(flags);
-  const spaces = 'data' in place
-    ? await withStoppedStore(place.data, async ({ snapshot }) => listSpaces(await snapshot()))
-    : await ('node' in place ? figuresFrom(place.node) : new DatabaseData(place.database).listSpaces());
+  const backup = backupIn(flags);
+  const spaces = await (backup === undefined ? figuresAt(placeOf(flags)) : listBackedUp(backup));
   if (flags.json === true) await print(linesOf(spaces));
   else say(table(HEADS, spaces.map(rowOf)));
+}
+
+function backupIn({ backup, data, url, engine, at }: SpaceFlags): string | undefined {
+  if (backup === undefined || (data ?? url ?? engine ?? at) === undefined) return backup;
+  throw invalid('with --backup, leave out --data, --url, --engine and --at');
+}
+
+function figuresAt(place: Place): Promise<readonly SpaceFigures[]> {
+  if ('node' in place) return figuresFrom(place.node);
+  if ('database' in place) return new DatabaseData(place.database).listSpaces();
+  return withStoppedStore(place.data, async ({ snapshot }) => listSpaces(await snapshot()));
 }
 
 async function figuresFrom(node: NodeFlags): Promise<readonly SpaceFigures[]> {
@@ -201,6 +218,8 @@ function warnOfKill(cure: string): void {
 
 async function exportSpace(space: SpaceId, flags: SpaceFlags): Promise<void> {
   const { at, files, to } = flags;
+  const backup = backupIn(flags);
+  if (backup !== undefined) return exportFromBackup(backup, space, flags);
   const place = placeOf(flags);
   if (files === undefined) return exportRows(place, space, at, (lines) => write(lines, to));
   openFolder(files, { isMade: true });
@@ -208,6 +227,21 @@ async function exportSpace(space: SpaceId, flags: SpaceFlags): Promise<void> {
   await exportRows(place, space, at, (lines) => write(notingFiles(textIn(lines), ids), to));
   // Only a leader knows where the bytes of a file are.
   complain(await exportFiles(await writablePlace(flags), space, ids, { ...flags, files }));
+}
+
+async function exportFromBackup(backup: string, space: SpaceId, flags: SpaceFlags): Promise<void> {
+  const { files, filesStore, to } = flags;
+  if (files === undefined) {
+    await exportBackedUp(backup, space, (lines) => write(lines, to));
+    return;
+  }
+  if (filesStore === undefined) {
+    throw invalid('give the folder with the files of the backup as --files-store, such as ./backups/files');
+  }
+  openFolder(files, { isMade: true });
+  const ids = new Set<FileId>();
+  const report = await exportBackedUp(backup, space, (lines) => write(notingFiles(lines, ids), to));
+  complain(await exportFiles({ backedUp: report.files }, space, ids, { ...flags, files }));
 }
 
 async function exportRows(
@@ -228,7 +262,8 @@ async function exportRows(
 }
 
 async function importSpaces(path: string, flags: SpaceImportFlags): Promise<void> {
-  const { space: name, appVersion } = flags;
+  const { space: name, appVersion, files } = flags;
+  if (files !== undefined) openFolder(files, { isMade: false });
   const node = await runningNode(flags);
   const given = {
     ...flags, space: name === undefined ? undefined : mustName(name),
@@ -236,15 +271,21 @@ async function importSpaces(path: string, flags: SpaceImportFlags): Promise<void
   };
   const imported = flags.dryRun === true ? 'would be imported' : 'imported';
   const total = { spaces: 0, filled: 0, rows: 0 };
-  await importFile(path, given, giveThrough(node), ({ space, rows, wasThere, namesFiles }) => {
+  await importFile(path, given, giveThrough(node), async (done, lines) => {
+    const { space, rows, wasThere, namesFiles } = done;
     total.spaces += 1;
-    if (wasThere) return say(`'${space}' was imported before, and stays as it is.`);
-    total.filled += 1;
-    total.rows += rows;
-    say(`'${space}': ${rows} rows ${imported}.`);
-    if (!namesFiles) return;
-    process.exitCode = EXIT_CAREFUL;
-    complain(`CAREFUL: rows of '${space}' name files. An import brings none of their bytes.`);
+    if (wasThere) say(`'${space}' was imported before, and stays as it is.`);
+    else {
+      total.filled += 1;
+      total.rows += rows;
+      say(`'${space}': ${rows} rows ${imported}.`);
+    }
+    if (namesFiles && files !== undefined && flags.dryRun !== true) {
+      say(await importFiles(node, space, await filesNamedIn(lines), files));
+    } else if (namesFiles && files === undefined && !wasThere) {
+      process.exitCode = EXIT_CAREFUL;
+      complain(`CAREFUL: rows of '${space}' name files. To bring their bytes, run the command again with --files.`);
+    }
   });
   if (total.spaces === 0) say('The group has no spaces, so there is nothing to import.');
   if (total.spaces > 1) say(`In all, ${total.rows} rows ${imported} into ${total.filled} spaces.`);

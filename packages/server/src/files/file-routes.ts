@@ -145,6 +145,20 @@ export class FileRoutes {
     this.#takeChunk(request, piece, whole, (why) => done(why ? refused(why) : TAKEN));
   }
 
+  /** Takes a piece of an import, which needs no ticket, and may fill a space that was deleted. */
+  takeFromOperator(
+    { space, id }: Omit<PlacedFile, 'place'>, piece: Piece, body: Body, done: Replied,
+  ): void {
+    const { chunkBytes } = this;
+    if (piece !== 'list' && piece >= chunkCount(id, chunkBytes)) {
+      return done(refused(refusal('bad-request')));
+    }
+    const never = Number.MAX_SAFE_INTEGER;
+    const grant: Grant = { space, user: null, right: 'rw', endsAt: never, csn: never };
+    const bodyBytes = pieceBytes(id, piece, chunkBytes);
+    this.answer({ id, piece, grant, signature: '', bodyBytes }, body, done);
+  }
+
   /** Returns the chunk if this part completes it. A part that would leave a gap is dropped. */
   #collect(
     { id, grant: { space, user } }: Admitted, chunk: number, from: number, part: Uint8Array,

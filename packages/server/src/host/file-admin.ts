@@ -1,4 +1,5 @@
 /** Carries out what operators ask of a node about files, and looks at the store for `doctor`. */
+import { createHash } from 'node:crypto';
 import { invariant, OxbowError, type Piece, type SpaceId } from '@oxbow/sdk/protocol';
 import type { FileOrders } from '../admin/admin-http.js';
 import type { Finding } from '../admin/finding.js';
@@ -7,6 +8,7 @@ import type { OrderResult } from '../cluster/order.js';
 import { foreignText } from '../drivers/files/s3-owner.js';
 import { sizeText } from '../drivers/process/disk-room.js';
 import { ChunkTable } from '../engine/postgres/sql/chunk-table.js';
+import type { Reply } from '../files/file-routes.js';
 import type { FileService } from '../files/file-service.js';
 import type { FileAnswer, FileFacts } from '../space/file-orders.js';
 import type { Node } from './node.js';
@@ -38,6 +40,17 @@ export class FileAdmin implements FileOrders {
       (await facts((done) => service.ask(space, { kind: 'find', id }, done))).files[0]?.place;
     return place === undefined
       ? undefined : called<Uint8Array>((done) => service.read({ space, id, place }, piece, done));
+  }
+
+  async write(
+    { space, id }: Parameters<FileOrders['write']>[0], piece: Piece, bytes: Uint8Array,
+  ): Promise<Reply> {
+    const routes = this.#parts.node().files?.routes;
+    if (!this.#parts.hasAppFiles) throw new OxbowError('files-off', 'The app has no `files`, so it takes none.');
+    if (routes === undefined) throw new OxbowError('files-off', NO_KEY);
+    const hash = createHash('sha256').update(bytes).digest('hex');
+    return new Promise((done) =>
+      routes.takeFromOperator({ space, id }, piece, { bytes, hash }, done));
   }
 
   async collect(space: SpaceId): Promise<void> {

@@ -2,6 +2,8 @@
 import { ENGINE } from '../settings.ts';
 import { backUp, saveAccounts } from './backup.ts';
 import { adminVariables, oxbow } from './oxbow.ts';
+import { showPerson, showRecovery } from './people.ts';
+import { restoreWorkspace } from './restore-workspace.ts';
 import { prepareRestored, restore } from './restore.ts';
 
 async function run([command, ...args]: string[]): Promise<void> {
@@ -32,6 +34,10 @@ async function run([command, ...args]: string[]): Promise<void> {
 }
 
 async function admin(args: string[]): Promise<void> {
+  const [command, ...rest] = args;
+  if (command === 'person') return showPerson(rest);
+  if (command === 'restore-workspace') return restoreWorkspace(rest);
+  if (command === 'recovery') return showRecovery(args);
   const result = await oxbow(args, { variables: adminVariables() });
   if (result === 'damaged') process.exitCode = 2;
 }

@@ -54,6 +54,12 @@ export async function oxbow(args: string[], options: Options = {}): Promise<'who
   throw new Error(signal ? `\`oxbow\` was ended by ${signal}.` : 'The cause is printed above.');
 }
 
+export async function outputOf(args: string[], variables = {}): Promise<string> {
+  let output = '';
+  await oxbow(args, { variables, onOutput: (text) => (output += text) });
+  return output;
+}
+
 /** The variables with which the command reaches the running app. */
 export function adminVariables(): Record<string, string> {
   const urlFile = join(DATA, ADMIN_URL_FILE);

@@ -19,7 +19,7 @@ export interface Question {
   readonly path: string;
   /** Default: GET. */
   readonly method?: 'GET' | 'POST';
-  /** Sent as JSON. */
+  /** Bytes are sent as they are, and anything else as JSON. */
   readonly body?: object;
   /** The longest wait for the start of the answer, in ms. */
   readonly waitMs?: number;
@@ -94,7 +94,8 @@ function reach(flags: NodeFlags, question: Question): Promise<NodeAnswer> {
       const message = `Cannot reach ${new URL(url).origin}: is the node running, and is this its own port?`;
       reject(new OxbowError('node-unreachable', message, { cause }));
     });
-    asked.end(question.body && JSON.stringify(question.body));
+    const { body } = question;
+    asked.end(body instanceof Uint8Array ? body : body && JSON.stringify(body));
   });
 }
 

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { removePathAsync, renameOverAsync } from '@oxbow/sdk/disk';
 import { IdsInTexts, parseJson } from '@oxbow/sdk/internal';
 import { errorMessage, fileIdsIn, OxbowError, type FileId, type SpaceId } from '@oxbow/sdk/protocol';
+import type { BackedUpFile } from '../../backup/backup-contents.js';
 import { forAllFiles, readFile, sourceOf, type PieceSource } from '../../backup/file-copying.js';
 import type { NodeFlags } from '../asking/ask-node.js';
 import { tellMissing } from './backup-files.js';
@@ -12,7 +13,7 @@ import { withStore, type StoreFlags } from './store-flags.js';
 
 /** Passes an export on, which may be cut anywhere, and adds the ids in its rows to `ids`. */
 export async function* notingFiles(
-  texts: AsyncIterable<string>, ids: Set<FileId>,
+  texts: AsyncIterable<string> | Iterable<string>, ids: Set<FileId>,
 ): AsyncGenerator<string> {
   const shared = new IdsInTexts();
   const note = (line: string): void => {
@@ -32,10 +33,25 @@ export async function* notingFiles(
   for (const id of shared.ids()) ids.add(id);
 }
 
+/** Returns the ids that these lines of an export name. Each line ends with a line break. */
+export async function filesNamedIn(lines: Iterable<string>): Promise<Set<FileId>> {
+  const ids = new Set<FileId>();
+  for await (const line of notingFiles(lines, ids)) void line;
+  return ids;
+}
+
+/** Windows allows no colon in a name. */
+export const exportedPath = (folder: string, id: FileId): string =>
+  join(folder, id.replaceAll(':', '-'));
+
+/** A stopped server, a running one, or a backup's files, whose bytes are in `--files-store`. */
+type FileOrigin = { readonly data: string } | { readonly node: NodeFlags } |
+  { readonly backedUp: readonly BackedUpFile[] };
+
 /** Returns a sentence, and names the missing files on standard error. */
 export async function exportFiles(
-  from: { readonly data: string } | { readonly node: NodeFlags }, space: SpaceId,
-  ids: ReadonlySet<FileId>, flags: StoreFlags & { readonly files: string },
+  from: FileOrigin, space: SpaceId, ids: ReadonlySet<FileId>,
+  flags: StoreFlags & { readonly files: string },
 ): Promise<string> {
   const { files: folder } = flags;
   const saveAll = async (sources: readonly PieceSource<NamedFile>[]): Promise<string> => {
@@ -44,21 +60,22 @@ export async function exportFiles(
     return `Files: ${copied} saved in '${folder}'${tellMissing(missing)}.`;
   };
   if ('node' in from) return saveAll([nodeSource(from.node)]);
-  const { rows } = await filesOf(from.data, space);
+  const rows = 'data' in from
+    ? (await filesOf(from.data, space)).rows : from.backedUp.filter((file) => file.space === space);
+  const ownSources = 'data' in from ? dataSources(from.data) : [];
   const places = new Map(rows.map(({ id, place }) => [id, place]));
   const placed = (source: PieceSource): PieceSource<NamedFile> => async ({ id }, piece) => {
     const place = places.get(id);
     return place === undefined ? undefined : source({ space, id, place }, piece);
   };
   return withStore(flags, (store) =>
-    saveAll((store === undefined ? dataSources(from.data) : [sourceOf(store)]).map(placed)));
+    saveAll((store === undefined ? ownSources : [sourceOf(store)]).map(placed)));
 }
 
 async function save(
   file: NamedFile, sources: readonly PieceSource<NamedFile>[], folder: string,
 ): Promise<'copied'> {
-  // Windows allows no colon in a name.
-  const path = join(folder, file.id.replaceAll(':', '-'));
+  const path = exportedPath(folder, file.id);
   const partial = `${path}.partial`;
   try {
     await fs.writeFile(partial, readFile(file, sources), { mode: 0o600 });

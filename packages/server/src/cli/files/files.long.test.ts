@@ -1,9 +1,15 @@
+import { randomBytes } from 'node:crypto';
 import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
 import type { FileId } from '@oxbow/sdk/protocol';
-import { refusalOf, type CutFile } from '../../drivers/testing/file-client.js';
+import { backupBytes, BackupReader, saveBackup } from '../../backup/backup-file.js';
+import { cutFile, refusalOf, type CutFile } from '../../drivers/testing/file-client.js';
+import { app } from '../../drivers/testing/test-app.js';
+import type { StateExport } from '../../snapshots/state-transfer.js';
+import { encodeRecords, type TravellingRecord } from '../../store/records/state-chunks.js';
+import { sealBytes, textOf } from '../../store/records/store-records.js';
 import { notingFiles } from './export-files.js';
 import { ends, filesBelow, newFile, newSite } from './testing/files-site.js';
 
@@ -100,6 +106,27 @@ test('prune keeps the files of a backup that began after the listed ones', async
   await ends(0, 'backup', 'verify', path('2.backup'), ...files);
 });
 
+test('prune keeps the files of a space whose rows cannot be decoded', async () => {
+  const { path, door, team } = await started();
+  const photo = await team.add('photo');
+  await ends(0, 'backup', '--to', path('whole.backup'), '--files', path('bytes'), ...door);
+  const whole = await BackupReader.open(path('whole.backup'));
+  const records: TravellingRecord[] = [];
+  for await (const chunk of whole.chunks()) records.push(...chunk.records);
+  const bytes = encodeRecords(records.map(({ key, value }) =>
+    ({ key, value: sealBytes(key, textOf(value).replace('"stored"', '"stored')) })));
+  const snapshot: StateExport = {
+    head: whole.head,
+    read: (_cursor, _bytesMax, done) => done({ bytes, next: undefined }),
+    close: () => undefined,
+  };
+  const { report } = await saveBackup(backupBytes(snapshot, whole.head), path('damaged.backup'), '');
+  expect(report).toMatchObject({ damaged: ['team'], files: [] });
+
+  await ends(0, 'backup', 'prune', path('damaged.backup'), '--files', path('bytes'));
+  expect(chunkIn(path('bytes'), photo)).toHaveLength(1);
+});
+
 test('forget-history deletes the files that no row names, with their ids', async () => {
   const { path, door, team, store } = await started();
   const [kept, replaced] = [await team.add('kept'), await team.add('replaced')];
@@ -138,6 +165,54 @@ test('an export saves the files that its rows name, of a running or a stopped se
     expect(readFileSync(path(`${name}.jsonl`), 'utf8')).toContain(photo.id);
     await server.close();
   }
+});
+
+test('a space goes from a backup into a running server under a new name, with its files', async () => {
+  const { path, serve } = newSite();
+  const { door, member } = await serve({ data: path('data'), app: { ...app, files: {} } });
+  const team = await member('team');
+  const photos = [0, 2 ** 20, 2 ** 20 + 1].map((size) => cutFile(randomBytes(size)));
+  for (const [index, photo] of photos.entries()) {
+    await team.files.upload(photo);
+    await team.write(`photo-${index}`, photo.id);
+  }
+  await (await member('other')).write('secret', 'of another team');
+  await ends(0, 'backup', '--to', path('a.backup'), '--files', path('bytes'), ...door);
+  await ends(0, 'space', 'delete', 'team', '--yes', ...door);
+  await ends(0, 'backup', '--to', path('b.backup'), ...door);
+
+  expect(await ends(0, 'space', 'list', '--backup', path('a.backup'))).toMatch(/other +1 .*team +3 /s);
+  const exporting = ['space', 'export', 'team', '--to', path('team.jsonl')];
+  expect(await ends(1, ...exporting, '--backup', path('b.backup'))).toContain('space-unknown');
+  expect(await ends(1, ...exporting, '--backup', path('a.backup'), ...door)).toContain('With --backup, leave out');
+  writeFileSync(path('cut.backup'), readFileSync(path('a.backup')).subarray(0, -10));
+  expect(await ends(1, ...exporting, '--backup', path('cut.backup'))).toContain('bad-snapshot');
+  await ends(0, ...exporting, '--backup', path('a.backup'), '--files-store', path('bytes'), '--files', path('out'));
+  expect(readFileSync(path('team.jsonl'), 'utf8')).not.toContain('another team');
+
+  const importing = ['space', 'import', path('team.jsonl'), '--space', 'copy', ...door];
+  expect(await ends(2, ...importing)).toContain('again with --files');
+  const damaged = filesBelow(path('out')).at(-1) ?? '';
+  const whole = readFileSync(damaged);
+  writeFileSync(damaged, 'x');
+  expect(await ends(2, ...importing, '--files', path('out'))).toContain('is damaged');
+  writeFileSync(damaged, whole);
+  expect(await ends(0, ...importing, '--files', path('out'))).toContain('Files: 1 imported, 2 were there already.');
+  const { files } = await member('copy');
+  for (const { id, bytes } of photos) expect(bytes.equals(await files.download(id))).toBe(true);
+});
+
+test('the route for uploads needs the admin token, and takes only the right bytes', async () => {
+  const { path, url } = await started();
+  const { id, list } = newFile();
+  const send = (piece: string, body: Uint8Array, token = readFileSync(path('token'), 'utf8')) => fetch(
+    new URL(`/cluster/files/upload?name=team&id=${id}&piece=${piece}`, url.replace('ws', 'http')),
+    { method: 'POST', body: new Uint8Array(body), headers: { authorization: `Bearer ${token}` } });
+  expect(await refusalOf(send('list', list, 'wrong'))).toBe('401 admin-unauthorized');
+  expect((await send('list', list)).status).toBe(200);
+  expect(await refusalOf(send('0', randomBytes(100)))).toContain('file-hash-wrong');
+  expect(await refusalOf(send('3', randomBytes(100)))).toBe('400 bad-request');
+  expect(await refusalOf(send('0', randomBytes(2 ** 20 + 1)))).toBe('400 bad-request');
 });
 
 test('an export finds an id wherever the answer of the server is cut', async () => {

@@ -19,7 +19,7 @@ export interface NamedFile {
 }
 
 /** The node may have to ask other nodes, or a slow store. */
-const PIECE_MS = 120_000;
+export const PIECE_MS = 120_000;
 
 export const nodeSource = (node: NodeFlags): PieceSource<NamedFile> => async (file, piece) => {
   const { space: name, id, place = '' } = file;

@@ -50,11 +50,12 @@ interface Target extends SpaceInFile, Imported {
 const SPACES_AT_ONCE = { check: 64, begin: 128, fill: 64, end: 128 };
 
 /**
- * Calls `onSpace` for each space once the import has succeeded, or would in a dry run. Errors:
- * `import-invalid`, `config-invalid`, and those of `give`.
+ * Calls `onSpace` for each space and its lines once the import has succeeded, or would in a dry
+ * run. Errors: `import-invalid`, `config-invalid`, and those of `give`.
  */
 export async function importFile(
-  path: string, flags: ImportFlags, give: Give, onSpace?: (imported: Imported) => void,
+  path: string, flags: ImportFlags, give: Give,
+  onSpace?: (imported: Imported, lines: Iterable<string>) => unknown,
 ): Promise<void> {
   const scratch = new Scratch();
   try {
@@ -75,10 +76,14 @@ export async function importFile(
     mistakes.mustBeEmpty();
 
     if (flags.dryRun !== true) await write(checked, orders);
-    for (const target of targetsIn(checked)) onSpace?.(target);
+    for (const target of targetsIn(checked)) await onSpace?.(target, linesOf(file, target));
   } finally {
     scratch.close();
   }
+}
+
+function* linesOf(file: SortedFile, space: SpaceInFile): Generator<string> {
+  for (const [, text] of file.itemsOf(space)) yield `${text}\n`;
 }
 
 async function write(checked: ScratchList, orders: Orders): Promise<void> {
