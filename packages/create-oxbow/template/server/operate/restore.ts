@@ -47,10 +47,15 @@ export async function restore(args: string[]): Promise<void> {
   }
   lockBackups();
   mkdirSync(DATA, { recursive: true });
+  const command = ['app', 'restore', ...APP_FLAGS];
   // The app opens its accounts before its rows, so the lock on the rows would come too late.
-  if (!tryLock(DATA, 'exclusive')) throw new Error('The app is running. Stop it first.');
+  if (!tryLock(DATA, 'exclusive')) {
+    // Nobody should stop the app for a backup that would then be refused.
+    await oxbow([...command, '--dry-run', ...args]);
+    throw new Error('The app is running. Stop it first.');
+  }
 
-  await oxbow(['app', 'restore', ...APP_FLAGS, ...args]);
+  await oxbow([...command, ...args]);
   console.log(values['without-recovery'] ? WITHOUT_RECOVERY : AFTER_RECOVERY);
 }
 

@@ -46,6 +46,7 @@ test('a restore brings back rows, uploads and own files, and moves the present o
   fs.writeFileSync(path('app/accounts'), 'ann, ben');
   fs.writeFileSync(path('app/accounts-journal'), 'left by a crash');
   expect(await restore(1)).toContain('The app is running');
+  expect(await restore(0, '--dry-run')).toContain('can be restored');
   await server.close();
 
   await restore(0);

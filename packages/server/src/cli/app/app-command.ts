@@ -16,6 +16,7 @@ export function appCommand(): Command {
       .argument('[backup]', 'its name (default: the newest)')
       .option('--without-recovery', 'undoes the work since the backup, instead of having devices send it again')
       .option('--hold', 'new work waits until the recovery has ended')
+      .option('--dry-run', 'only checks the backup, which also works while the app runs')
       .option('--accept-damage', 'restores a backup that lacks some rows or uploads')
       .action((name: string | undefined, flags: AppRestoreFlags) => restoreApp(name, flags)))
     .addCommand(ofBackups('backups', 'Prints the names of the backups, with the oldest first.')

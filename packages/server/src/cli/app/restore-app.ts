@@ -19,13 +19,14 @@ import {
   type AppFlags,
 } from './app-folder.js';
 import {
-  checkBackup, FILES, identityIn, isNamedWhole, listBackups, ROWS, timeAsName,
+  checkBackup, FILES, identityIn, isNamedWhole, listBackups, ROWS, timeAsName, type CheckedBackup,
 } from './backup-folder.js';
 
 export interface AppRestoreFlags extends AppFlags {
   readonly acceptDamage?: boolean;
   readonly withoutRecovery?: boolean;
   readonly hold?: boolean;
+  readonly dryRun?: boolean;
 }
 
 const STAGED = 'restoring';
@@ -37,6 +38,10 @@ export async function restoreApp(asked: string | undefined, flags: AppRestoreFla
   const mode = recoveryModeOf(flags);
   checkFolders(flags);
   const name = chooseBackup(asked, flags);
+  if (flags.dryRun === true) {
+    await mustBeUsable(name, flags);
+    return say('The backup can be restored. Nothing was changed.');
+  }
 
   await whileLocked(folder, async () => {
     const staged = join(folder, STAGED);
@@ -92,18 +97,23 @@ const withUnchangedData = (error: unknown): unknown => (error instanceof OxbowEr
   ? new OxbowError(error.code, `${error.message}\nYour data is unchanged.`, { cause: error.cause })
   : error);
 
+async function mustBeUsable(name: string, flags: AppRestoreFlags): Promise<CheckedBackup> {
+  const { backups, acceptDamage } = flags;
+  const backup = join(backups, name);
+  say(`Checking ${backup}`);
+  const checked = await checkBackup(backups, name, ownFilesOf(flags));
+  if ((checked.isWhole && isNamedWhole(name)) || acceptDamage === true) return checked;
+  throw refusal(`${backup} lacks some rows or uploads. To restore the rest, add --accept-damage. ` +
+    howToChoose(backups));
+}
+
 /** Builds the restored data in `staged`, and returns the names of the app's own files there. */
 async function stage(
   name: string, staged: string, mode: RecoveryMode | undefined, flags: AppRestoreFlags,
 ): Promise<readonly string[]> {
   const { backups, acceptDamage } = flags;
   const backup = join(backups, name);
-  say(`Checking ${backup}`);
-  const { rows, ownFiles, isWhole } = await checkBackup(backups, name, ownFilesOf(flags));
-  if (!(isWhole && isNamedWhole(name)) && acceptDamage !== true) {
-    throw refusal(`${backup} lacks some rows or uploads. To restore the rest, add --accept-damage. ` +
-      howToChoose(backups));
-  }
+  const { rows, ownFiles } = await mustBeUsable(name, flags);
 
   ensureFolder(staged);
   const data = join(staged, SYNC);
