@@ -7,7 +7,8 @@
  * nobody can tell which of the other admins had been removed or demoted since the backup.
  */
 import { createHash } from 'node:crypto';
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
 import { workspaceSpace } from '@oxbow/sdk/workspaces';
 import { BACKUPS, DATA } from '../settings.ts';
@@ -58,7 +59,7 @@ export async function restoreWorkspace(args: string[]): Promise<void> {
     console.error('The copy is not finished. Run the same command again, which continues it.');
     throw error;
   } finally {
-    rmSync(SCRATCH, { recursive: true, force: true });
+    await rm(SCRATCH, { recursive: true, force: true });
   }
 
   console.log(`\n${quoted(name)} has the ID ${copy}. Only ${nameOf(account)} can open it,`);
@@ -78,15 +79,15 @@ function idOfCopy(origin: string[], givenUp: { id: string }[]): string {
   }
 }
 
-function newRowsFile(): string {
-  rmSync(SCRATCH, { recursive: true, force: true });
+async function newRowsFile(): Promise<string> {
+  await rm(SCRATCH, { recursive: true, force: true });
   mkdirSync(SCRATCH);
   return join(SCRATCH, 'rows.jsonl');
 }
 
 /** Returns false if something is missing. */
 async function copySpace(backup: string, from: string, to: string): Promise<boolean> {
-  const rows = newRowsFile();
+  const rows = await newRowsFile();
   const files = `--files=${join(SCRATCH, 'files')}`;
   const source = [`--backup=${rowsFileOf(backup)}`, `--files-store=${resolve(BACKUPS, 'files')}`];
   const exported = await oxbow(['space', 'export', from, ...source, `--to=${rows}`, files]);
@@ -97,7 +98,7 @@ async function copySpace(backup: string, from: string, to: string): Promise<bool
 }
 
 async function importRows(space: string, rowOfTable: Record<string, object>): Promise<void> {
-  const rows = newRowsFile();
+  const rows = await newRowsFile();
   const lines = Object.entries(rowOfTable).map(([table, row]) => JSON.stringify({ table, row }));
   writeFileSync(rows, `${lines.join('\n')}\n`);
   await oxbow(['space', 'import', rows, `--space=${space}`], { variables: adminVariables() });

@@ -116,7 +116,7 @@ test('prune keeps the files of a space whose rows cannot be decoded', async () =
   const bytes = encodeRecords(records.map(({ key, value }) =>
     ({ key, value: sealBytes(key, textOf(value).replace('"stored"', '"stored')) })));
   const snapshot: StateExport = {
-    head: whole.head,
+    head: { ...whole.head, bytes: bytes.length },
     read: (_cursor, _bytesMax, done) => done({ bytes, next: undefined }),
     close: () => undefined,
   };
