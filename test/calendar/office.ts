@@ -5,6 +5,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { Receipt } from '@oxbow/sdk';
 import { memory, openReplica, server } from '@oxbow/sdk/node';
 import { expect, onTestFinished } from 'vitest';
 import { userIn } from '../../packages/examples/calendar/src/addresses.js';
@@ -16,6 +17,12 @@ import type { Session } from '../../packages/examples/calendar/src/session/sessi
 import { clock } from '../../packages/examples/calendar/src/testing/team.js';
 import { addPeersKey } from '../../packages/server/src/drivers/peers/peers-file.js';
 import { startProvider } from './provider.js';
+
+/** The code of the server's rejection, or else the kind of the outcome. */
+export async function verdictOn(receipt: Receipt): Promise<string> {
+  const outcome = await receipt.until('committed');
+  return outcome.kind === 'rejected' ? outcome.code : outcome.kind;
+}
 
 /** The cookies of one browser, and the requests that it makes. */
 export class Visitor {
@@ -83,19 +90,19 @@ export async function startOffice({ issuer }: { readonly issuer?: string } = {})
     rmSync(data, { recursive: true });
   });
 
-  async function connect(token: string | (() => Promise<string>), user?: string) {
+  async function connect(token: string | (() => Promise<string>), user?: string, storage = memory()) {
     const sync = [server(`${origin.replace('http', 'ws')}/sync`, { token })];
-    const replica = await openReplica({ app: calendar, storage: memory(), sync, ...(user && { user }) });
+    const replica = await openReplica({ app: calendar, storage, sync, ...(user && { user }) });
     onTestFinished(() => replica.close());
     return replica;
   }
 
-  async function arrive(name: string): Promise<Session & { readonly visitor: Visitor }> {
+  async function arrive(name: string, storage = memory()): Promise<Session & { readonly visitor: Visitor }> {
     const visitor = new Visitor(origin);
     await visitor.signIn(`${name}@example.com`);
     const me = visitor.user ?? expect.fail(`${name} was refused: ${warnings.join()}`);
     const zone = { get: () => clock, subscribe: () => () => undefined };
-    const session = await sessionOn(await connect(visitor.token, me), 'server', { space: TEAM, me, clock: zone, hasRoles: true });
+    const session = await sessionOn(await connect(visitor.token, me, storage), 'server', { space: TEAM, me, clock: zone, hasRoles: true });
     await session.team.read(() => undefined);
     return { ...session, visitor };
   }

@@ -15,7 +15,7 @@ import { TEAM } from '../../packages/examples/calendar/src/rights.js';
 import type { Session } from '../../packages/examples/calendar/src/session/session.js';
 import { STARTER_ROOMS } from '../../packages/examples/calendar/src/starter.js';
 import { bookingAt, settle } from '../../packages/examples/calendar/src/testing/team.js';
-import { startOffice, Visitor } from './office.js';
+import { startOffice, verdictOn, Visitor } from './office.js';
 
 const PATIENCE = { timeout: 60_000 };
 const HOUR_MS = 3_600_000;
@@ -29,12 +29,6 @@ async function officeOfThree() {
   for (const room of STARTER_ROOMS) ann.addRoom(room);
   await settle(ann, ben, cleo);
   return { office, ann, ben, cleo };
-}
-
-/** The code of the server's rejection, or else the kind of the outcome. */
-async function verdictOn(receipt: Receipt): Promise<string> {
-  const outcome = await receipt.until('committed');
-  return outcome.kind === 'rejected' ? outcome.code : outcome.kind;
 }
 
 const timesAt = (hour: number) => {

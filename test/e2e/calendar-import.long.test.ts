@@ -9,7 +9,7 @@ import { calendarWorld } from './calendar-world.js';
 const chromium = chromiumFor('the import of calendar files');
 
 describe.runIf(chromium !== undefined)('the import of calendar files', () => {
-  const { first } = calendarWorld(chromium);
+  const { first, arrive } = calendarWorld(chromium);
 
   async function choose(who: Person, name: string): Promise<void> {
     await who.at('import').click();
@@ -36,6 +36,28 @@ describe.runIf(chromium !== undefined)('the import of calendar files', () => {
     const { start } = await ann.seesBooking('9 in an unknown zone', 'committed');
     expect(new Date(start).toISOString()).toBe('2027-01-12T00:00:00.000Z');
     expect(ann.errors).toEqual([]);
+  });
+
+  it('asks which of two rooms a location means, and names a colleague’s booking that it cannot move', async () => {
+    async function chooseReview(who: Person, hour: number): Promise<void> {
+      const text = `BEGIN:VEVENT\nUID:a\nSUMMARY:Review\nLOCATION:Harbour | Kiln\nDTSTART:20270616T${hour}0000\nDURATION:PT1H\nEND:VEVENT`;
+      await who.at('import').click();
+      await who.at('import-file').setInputFiles({ name: 'review.ics', mimeType: 'text/calendar', buffer: Buffer.from(text) });
+      await who.at('import-count').waitFor();
+    }
+    const ann = await first('ann');
+    await chooseReview(ann, 10);
+    expect(await ann.at('import-start').isDisabled()).toBe(true);
+    await ann.at('import-location-choice').selectOption('room-kiln');
+    await ann.at('import-start').click();
+    const bob = await arrive('bob');
+    await bob.lookAtTheDay();
+    expect(await bob.seesBooking('Review', 'committed')).toMatchObject({ room: 'room-kiln' });
+
+    await chooseReview(bob, 14);
+    expect(await bob.at('import-differing').textContent()).toMatch(/Review stays in Kiln, .*10:00.*The file has it in .*14:00.*It belongs to ann/);
+    expect(await bob.barriers()).toEqual([]);
+    expect([...ann.errors, ...bob.errors]).toEqual([]);
   });
 
   it('says why a ZIP file, an answer to an invitation and events with one uid are not booked', async () => {

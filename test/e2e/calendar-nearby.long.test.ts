@@ -106,13 +106,21 @@ describe.runIf(chromium !== undefined)('people who are connected directly', () =
     await bob.book({ title: 'Interview', room: 'Harbour', from: '12:00', to: '13:00' });
     await bob.seesBooking('Review', 'tentative');
     await ann.seesBooking('Interview', 'tentative');
+    await ann.book({ title: 'Dismissal', room: 'Harbour', from: '14:00', to: '15:00', isPrivate: true });
+    await bob.seesBooking('Private', 'tentative');
+    await expect.poll(() => bob.stored()).toContain('Private');
+    expect(await bob.stored()).not.toContain('Dismissal');
 
     await server.start();
+    await ann.seesBooking('Dismissal', 'committed');
+    await bob.seesBooking('Private', 'committed');
+    expect(await ann.stored()).toContain('Dismissal');
+    expect(await bob.stored()).not.toContain('Dismissal');
     for (const person of [ann, bob]) {
       await person.seesBooking('Review', 'committed');
       await person.seesBooking('Interview', 'committed');
       await person.inSync();
-      expect(await person.sees()).toHaveLength(2);
+      expect(await person.sees()).toHaveLength(3);
       expect(person.errors).toEqual([]);
     }
   });
@@ -259,15 +267,20 @@ describe.runIf(chromium !== undefined)('people who are connected directly', () =
     }
   });
 
-  it('take the bookings of a device that has never reached the server, and bring them there', async () => {
-    const bob = await arrive('bob');
-    await bob.lookAtTheDay();
+  // The words of a private booking wait for the server.
+  it.for([
+    { kind: 'public', isPrivate: false, stage: 'done', shown: 'Survey' },
+    { kind: 'private', isPrivate: true, stage: 'partly-done', shown: 'Private' },
+  ])('take a $kind booking of a device that has never reached the server, and bring it there', async ({ kind, isPrivate, stage: last, shown }) => {
+    const query = `?space=${kind}`;
+    const bob = await arrive('bob', {}, query);
+    await bob.addStarterRooms();
     await bob.inSync();
     await bob.isAccepted();
     await server.kill();
-    const cleo = await arrive('cleo');
+    const cleo = await arrive('cleo', {}, query);
     await cleo.addStarterRooms();
-    await cleo.book({ title: 'Survey', room: 'Kiln', from: '09:00', to: '10:00' });
+    await cleo.book({ title: 'Survey', room: 'Kiln', from: '09:00', to: '10:00', isPrivate });
 
     const opened = await scan(cleo, bob);
     const reaches = (person: Person, stage: string): Promise<void> =>
@@ -277,20 +290,21 @@ describe.runIf(chromium !== undefined)('people who are connected directly', () =
     await reaches(opened, 'asked');
     expect(await opened.at('hand-over-next').innerText()).toBe('Yes, it belongs to cleo');
     await opened.at('hand-over-next').click();
-    await reaches(cleo, 'done');
+    await reaches(cleo, last);
     await reaches(opened, 'taken');
-    await bob.seesBooking('Survey', 'tentative');
+    await bob.seesBooking(shown, 'tentative');
 
     // The server rejects a booking unless it comes from the user whom it names as its owner.
     const context = cleo.page.context();
     await cleo.page.close();
     await server.start();
-    await bob.seesBooking('Survey', 'committed');
+    await bob.seesBooking(shown, 'committed');
 
     const back = new Person('cleo', await context.newPage(), DAY);
-    await back.page.goto(`${pages.url}?space=team`);
+    await back.page.goto(pages.url + query);
     await back.lookAtTheDay();
     await back.seesBooking('Survey', 'committed');
+    expect((await bob.stored()).includes('Survey')).toBe(!isPrivate);
     await back.inSync();
     expect((await back.sees()).filter(({ title }) => title === 'Survey')).toHaveLength(1);
     expect([...bob.errors, ...opened.errors, ...back.errors]).toEqual([]);

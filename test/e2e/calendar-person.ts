@@ -24,6 +24,7 @@ export interface Wanted extends Place {
   readonly invited?: readonly string[];
   /** If set, the booking repeats every day or every week, ten times. */
   readonly repeats?: 'day' | 'week';
+  readonly isPrivate?: boolean;
 }
 
 /** A booking as the board shows it. */
@@ -153,6 +154,7 @@ export class Person {
     await dialog.getByTestId('field-date').fill(this.#day);
     await dialog.getByTestId('field-from').fill(from);
     await dialog.getByTestId('field-to').fill(to);
+    if (wanted.isPrivate) await dialog.getByTestId('field-private').check();
     if (!anyRoom) await dialog.getByTestId('any-room').uncheck();
     if (repeats !== undefined) await dialog.getByTestId('field-repeat').selectOption(repeats);
     for (const name of invited) await dialog.getByLabel(name, { exact: true }).check();
@@ -293,6 +295,25 @@ export class Person {
       })),
     );
     return told;
+  }
+
+  /** All that the calendar keeps in this browser's databases, with bytes read as text. */
+  stored(): Promise<string> {
+    return this.page.evaluate(async () => {
+      const resultOf = <T>(request: IDBRequest<T>) => new Promise<T>((resolve, reject) => {
+        request.onsuccess = () => resolve(request.result);
+        request.onerror = () => reject(request.error);
+      });
+      const records: unknown[] = [];
+      for (const { name = '' } of await indexedDB.databases()) {
+        const database = await resultOf(indexedDB.open(name));
+        for (const store of Array.from(database.objectStoreNames))
+          records.push(await resultOf(database.transaction(store).objectStore(store).getAll()));
+        database.close();
+      }
+      return JSON.stringify(records, (_, value: unknown) =>
+        (value instanceof Uint8Array || value instanceof ArrayBuffer ? new TextDecoder().decode(value) : value));
+    });
   }
 
   #card(title: string): Locator {

@@ -54,7 +54,8 @@ describe.runIf(chromium !== undefined)('the calendar of a restored server', () =
     const backup = join(folder, 'team.backup');
     await backupData(join(folder, 'data'), backup, new Date().toISOString());
     await server.start();
-    await ann.book({ title: 'Planning', room: 'Harbour', from: '10:00', to: '11:00' });
+    // The words of a private booking are in the personal calendar, and are lost as well.
+    await ann.book({ title: 'Planning', room: 'Harbour', from: '10:00', to: '11:00', isPrivate: true });
     await ann.seesBooking('Planning', 'committed');
     await ann.inSync();
 

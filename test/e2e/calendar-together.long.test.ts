@@ -65,6 +65,51 @@ describe.runIf(chromium !== undefined)('two people who change the same booking',
     expect([...ann.errors, ...bob.errors]).toEqual([]);
   });
 
+  it('a private booking shows its words only to its organiser, also in the search and after a refusal', async () => {
+    const [ann, bob] = await annAndBob();
+    await ann.goOffline();
+    await ann.book({ title: 'Dismissal', room: 'Kiln', from: '11:00', to: '12:00', isPrivate: true });
+    await bob.book({ title: 'Lunch', room: 'Kiln', from: '11:00', to: '12:00' });
+    await bob.inSync();
+    await ann.goOnline();
+    expect(await ann.isTold(1)).toMatchObject([{ headline: '“Dismissal” was not booked' }]);
+    await ann.at('notice-retry').click();
+    expect(await ann.at('field-private').isChecked()).toBe(true);
+    expect(await ann.barriers()).toEqual([]);
+    await ann.at('save-booking').click();
+    await ann.seesBooking('Dismissal', 'committed');
+    await ann.meets('Sync', 'Dismissal');
+    await ann.at('open-search').click();
+    await ann.at('search-field').fill('dismissal');
+    await ann.at('found').waitFor();
+
+    await bob.seesBooking('Private', 'committed');
+    await bob.press('Private', 'Enter');
+    await bob.at('is-private').waitFor();
+    expect(await bob.at('open-agenda').count()).toBe(0);
+    await bob.at('edit-booking').click();
+    expect(await bob.at('field-title').isDisabled()).toBe(true);
+    expect(await bob.stored()).toContain('Sync');
+    expect(await bob.stored()).not.toContain('Dismissal');
+    expect([...ann.errors, ...bob.errors]).toEqual([]);
+  });
+
+  it('a series is handed over to a colleague, who gets one notice', async () => {
+    const [ann, bob] = await annAndBob();
+    await ann.book({ title: 'Stand-up', room: 'Kiln', from: '11:00', to: '12:00', repeats: 'day' });
+    await ann.seesBooking('Stand-up', 'committed');
+    await ann.knows('bob');
+    await ann.press('Stand-up', 'Enter');
+    await ann.at('change-organiser').click();
+    await ann.at('field-organiser').selectOption('bob');
+    expect(await ann.barriers()).toEqual([]);
+    await ann.at('save-organiser').click();
+    await expect.poll(() => bob.isTold(1)).toMatchObject([{ headline: 'ann has handed “Stand-up” over to you on 10 dates' }]);
+    await bob.meets('Stand-up');
+    await ann.meets('Sync');
+    expect([...ann.errors, ...bob.errors]).toEqual([]);
+  });
+
   it('a person who has booked a room cannot be invited for that time', async () => {
     const [ann, bob] = await annAndBob();
     await ann.meets('Sync');

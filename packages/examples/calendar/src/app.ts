@@ -36,29 +36,36 @@ import {
   DismissMovedArgs,
   DismissNewsArgs,
   EditArgs,
+  EditPrivateWordsArgs,
   EditRoomArgs,
   FeedRow,
   guestsOf,
+  HandOverArgs,
   inBounds,
   isSameSlot,
+  KeepPrivateWordsArgs,
   Looking,
   MoveArgs,
   newlyAsked,
+  NO_WORDS,
   ofVersion1,
   PEOPLE_MAX,
   PeopleArgs,
   RemoveFeedArgs,
   RemoveRoomArgs,
+  revealsNothing,
   seriesArgs,
   SetRoleArgs,
   takesPart,
 } from './shapes.js';
 import { LENGTH_MAX_MS } from './shapes.js';
 import type {
-  BlockedBy, Booking, BookSeriesInput, Busy, ChangedSince, Slot, StillBooked, Wish,
+  BlockedBy, Booking, BookSeriesInput, Busy, ChangedSince, HandOverInput, Slot, StillBooked, Wish,
 } from './shapes.js';
 import { calendarOf } from './calendar-of.js';
-import { forgetDecline, forgetNews, tellOfDecline, tellOfEnd, tellOfMove } from './news.js';
+import {
+  forgetDecline, forgetNews, tellOfDecline, tellOfEnd, tellOfHandOver, tellOfMove,
+} from './news.js';
 import { keepRevision, nextRevision, resumeRevision } from './revisions.js';
 import { access } from './rights.js';
 import { PARTS, partsIn, unseenHand, type Seeing } from './seen.js';
@@ -266,8 +273,18 @@ function refuseId(tx: Lookup, id: string) {
 
 const isNew = (tx: Lookup, { id }: Pick<Booking, 'id'>): boolean => refuseId(tx, id) === undefined;
 
-const rejectWithReason = (tx: Lookup, booking: Slot & Meeting) =>
-  refuseId(tx, booking.id) ?? refuse(tx, booking);
+type Worded = Pick<Booking, 'id' | 'title' | 'isPrivate'> & Partial<Pick<Booking, 'notes'>>;
+
+/** Returns the reason if the team could read words of a private booking, also in its agenda. */
+function refuseWords(tx: ReadTx<typeof tables>, booking: Worded) {
+  if (!booking.isPrivate) return undefined;
+  if (!revealsNothing(booking)) return reject('booking-private');
+  const agenda = textOf(tx.agenda, agendaIdOf(booking.id)) ?? '';
+  return agenda.trim() === '' ? undefined : reject('has-agenda');
+}
+
+const rejectWithReason = (tx: Lookup, booking: Slot & Meeting & Worded) =>
+  refuseId(tx, booking.id) ?? refuseWords(tx, booking) ?? refuse(tx, booking);
 
 function put(tx: Tx<typeof tables>, booking: Omit<Booking, 'createdAt'>): void {
   tx.booking.insert({ ...booking, ...resumeRevision(tx, booking.id), createdAt: tx.now });
@@ -339,6 +356,33 @@ function forgetMove(tx: Tx<typeof tables>, id: string): void {
   if (tx.moved.has(id)) tx.moved.delete(id);
 }
 
+/** The booking with its new organiser. If no guest is left, it is no longer a meeting. */
+function handedOver(was: Booking, { from, to, stays }: HandOverInput): Booking {
+  const { people = [from], ...booking } = was;
+  const guests = without(people, stays ? [to] : [to, from]);
+  return {
+    ...booking,
+    ...nextRevision(was),
+    ...(guests.length > 0 && { people: [to, ...guests] }),
+    ...(was.declined && { declined: without(was.declined, [to]) }),
+    by: to,
+  };
+}
+
+/** Returns the reason if the booking can't be handed over. Nobody gets two meetings at once. */
+function refuseHandOver(tx: Lookup, asked: HandOverInput) {
+  const { id, from, to } = asked;
+  const was = tx.booking.get(id);
+  if (was === undefined) return reject('booking-gone', { id });
+  if (was.by !== from || !namesAll(was, asked)) return changedSince();
+  if (!tx.person.has(to) || tx.member.get(to)?.role === 'removed') return reject('not-a-colleague');
+  const { people = [], ...booking } = handedOver(was, asked);
+  if (people.length > PEOPLE_MAX) return reject('too-many-people', { most: PEOPLE_MAX });
+  const newcomers = without(people, was.people ?? []);
+  const detail: Busy = { people: busyIn(tx, { ...booking, people: newcomers }) };
+  return detail.people.length > 0 ? reject('people-busy', detail) : undefined;
+}
+
 /**
  * Arguments of an earlier version are still valid, because later versions have only added optional
  * fields.
@@ -347,15 +391,18 @@ const asBefore = (args: unknown): unknown => args;
 
 export const calendar = defineApp({
   name: 'calendar',
-  version: 6,
+  version: 7,
   tables,
   access,
   presence: Looking,
   constraints: {
-    // Bookings of one room don't overlap. Only a new place is judged, so bookings that an operator
-    // has imported on top of each other can still be edited, moved apart and cancelled.
     booking: (tx, { before, after }) => {
-      if (after === undefined || (before !== undefined && isSameSlot(before, after))) return true;
+      if (after === undefined) return true;
+      const leak = refuseWords(tx, after);
+      if (leak !== undefined) return leak;
+      // Bookings of one room don't overlap. Only a new place is judged, so bookings that an
+      // operator has imported on top of each other can still be edited, moved apart and cancelled.
+      if (before !== undefined && isSameSlot(before, after)) return true;
       const other = firstOverlap(tx, after, after.id);
       return other === undefined || roomTaken(other);
     },
@@ -565,6 +612,7 @@ export const calendar = defineApp({
         if (was === undefined) return reject('booking-gone', { id });
         const isRenamed = title !== undefined && title !== was.title;
         return refuseUnseen(tx, was, a)
+          ?? refuseWords(tx, { ...was, ...a })
           ?? changedSince(isRenamed ? was.changedBy?.title : was.changedBy?.notes);
       },
       inverse: ({ id, expected: _, inFile: __, seen: ___, people, ...patch }, { before }) => {
@@ -572,8 +620,10 @@ export const calendar = defineApp({
         if (was === undefined) return undefined;
         const title = patch.title === undefined ? {} : { title: was.title };
         const notes = patch.notes === undefined ? {} : { notes: was.notes };
+        const privacy = patch.isPrivate === undefined ? {} : { isPrivate: was.isPrivate === true };
         const same = people && { people };
-        return { name: 'edit', args: { id, ...title, ...notes, expected: patch, ...same } };
+        const args = { id, ...title, ...notes, ...privacy, expected: patch, ...same };
+        return { name: 'edit', args };
       },
     }),
 
@@ -647,6 +697,30 @@ export const calendar = defineApp({
       },
     }),
 
+    /** Gives a booking to a colleague. Each date of a series needs a mutation of its own. */
+    handOver: mutation({
+      args: HandOverArgs,
+      spaces: ({ from, to, people = [] }) => [...new Set([from, to, ...people])].map(calendarOf),
+      check: (tx, a) => refuseHandOver(tx, a) ?? true,
+      apply: (tx, a) => {
+        const was = tx.booking.get(a.id);
+        if (was === undefined) return;
+        const booking = handedOver(was, a);
+        tx.booking.put(booking);
+        for (const person of without(was.people ?? [], booking.people ?? []))
+          tx.in(calendarOf(person)).engagement.delete(a.id);
+        engage(tx, booking);
+        forgetMove(tx, a.id);
+        tellOfHandOver(tx, was, a.to);
+      },
+      inverse: ({ id, from, to }, { before, after }) => {
+        const stays = before.booking.get(id)?.people?.includes(to) ?? false;
+        const people = after.booking.get(id)?.people;
+        const args = { id, from: to, to: from, stays, ...(people && { people }) };
+        return { name: 'handOver', args };
+      },
+    }),
+
     /**
      * If somebody else has cancelled the booking meanwhile, the user has what they wanted. So the
      * page shows no notice for `done-already`.
@@ -717,6 +791,7 @@ export const calendar = defineApp({
       allow: (tx, id) => {
         const booking = rowOfAgenda(tx.booking, id);
         if (!booking) return reject('booking-gone');
+        if (booking.isPrivate) return reject('booking-private');
         return takesPart(booking, tx.user)
           || reject('not-invited');
       },
@@ -758,7 +833,33 @@ export const calendar = defineApp({
       args: DismissNewsArgs,
       apply: (tx, { id, at }, { space }) => {
         const isOwn = tx.user !== null && space === calendarOf(tx.user);
-        if (isOwn && tx.news.get(id)?.at === at) tx.news.delete(id);
+        for (const news of [tx.news, tx.handOver])
+          if (isOwn && news.get(id)?.at === at) news.delete(id);
+      },
+    }),
+
+    /**
+     * Stores the words of bookings that become private (session/private-words.ts). It has no
+     * inverse, because an undo of the booking may be refused, which then still needs its words.
+     */
+    keepPrivateWords: mutation({
+      args: KeepPrivateWordsArgs,
+      apply: (tx, { ids, ...words }) => {
+        for (const id of ids) tx.privateWords.put({ id, ...words, writtenAt: tx.now });
+      },
+    }),
+
+    editPrivateWords: mutation({
+      args: EditPrivateWordsArgs,
+      apply: (tx, patch) => {
+        const was = tx.privateWords.get(patch.id) ?? NO_WORDS;
+        tx.privateWords.put({ ...was, ...patch, writtenAt: tx.now });
+      },
+      inverse: ({ id, ...patch }, { before }) => {
+        const was = before.privateWords.get(id) ?? NO_WORDS;
+        const title = patch.title === undefined ? {} : { title: was.title };
+        const notes = patch.notes === undefined ? {} : { notes: was.notes };
+        return { name: 'editPrivateWords', args: { id, ...title, ...notes } };
       },
     }),
 

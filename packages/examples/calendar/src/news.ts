@@ -12,11 +12,12 @@ type Writing = Tx<typeof tables>;
 
 const guestKey = (bookingId: string): string => JSON.stringify([bookingId]);
 const declineKey = (bookingId: string, guest: string): string => JSON.stringify([bookingId, guest]);
+const handOverKey = (bookingId: string): string => JSON.stringify({ bookingId });
 
 const placeOf = (tx: Writing, { room, start, end }: Slot): News['slot'] =>
   ({ room, start, end, place: tx.room.get(room)?.name ?? '' });
 
-function factsOf(tx: Writing, booking: Booking): Omit<News, 'id' | 'kind'> {
+function factsOf(tx: Writing, booking: Booking): Omit<News, 'id' | 'kind' | 'from'> {
   const { id: bookingId, title, seriesId } = booking;
   const series = seriesId === undefined ? {} : { seriesId };
   return { bookingId, title, ...series, slot: placeOf(tx, booking), by: tx.user, at: tx.now };
@@ -48,6 +49,17 @@ export function tellOfEnd(
 export function tellOfDecline(tx: Writing, booking: Booking, guest: string): void {
   const id = declineKey(booking.id, guest);
   tx.in(calendarOf(booking.by)).news.put({ id, kind: 'declined', ...factsOf(tx, booking) });
+}
+
+/** Tells the old and the new organiser, except for the one who has handed the booking over. */
+export function tellOfHandOver(tx: Writing, was: Booking, taker: string): void {
+  const id = handOverKey(was.id);
+  for (const person of [was.by, taker]) {
+    const { handOver } = tx.in(calendarOf(person));
+    if (person !== tx.user)
+      handOver.put({ id, kind: 'handed', ...factsOf(tx, was), giver: was.by, taker });
+    else if (handOver.has(id)) handOver.delete(id);
+  }
 }
 
 /** Removes the organiser's news of a decline, because the guest takes part again. */

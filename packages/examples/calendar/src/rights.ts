@@ -5,8 +5,8 @@
  *
  *     space        holds                              read by      written by
  *     team-42      rooms, bookings, agendas, members  all members  all members, under RULES
- *     person/ID    meetings, news, feed addresses     its owner    its owner, and the mutations
- *                                                                  that change the owner's meetings
+ *     person/ID    meetings, news, feed addresses,    its owner    its owner, and the mutations
+ *                  the words of private bookings                   that change the owner's meetings
  *
  * Roles are rows and not claims of a token. So a removal takes effect with its commit, also for
  * changes that were made offline or that a colleague's device delivers.
@@ -92,6 +92,7 @@ export const RULES = {
   move: { authorize: organiser },
   edit: { authorize: organiser },
   cancel: { authorize: organiser },
+  handOver: { authorize: organiser },
   beginMove: { authorize: organiserOfAll },
   cancelSeries: { authorize: organiserOfAll },
   // A guest declines by uninviting themselves, and can take that back.
@@ -104,6 +105,8 @@ export const RULES = {
 
   addFeed: { authorize: ownCalendar },
   removeFeed: { authorize: ownCalendar },
+  keepPrivateWords: { authorize: ownCalendar },
+  editPrivateWords: { authorize: ownCalendar },
   dismissNews: IN_OWN_NAME,
   dismissInvitation: IN_OWN_NAME,
   dismissCancelled: IN_OWN_NAME,

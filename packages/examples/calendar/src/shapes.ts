@@ -43,6 +43,25 @@ const Zone = z.string().regex(/^[A-Za-z0-9_+/-]{1,64}$/);
 const Title = z.string().trim().min(1).max(200);
 const Notes = z.string().max(4000);
 
+export const PRIVATE_TITLE = 'Private';
+/** What the team's calendar has in place of the words of a private booking. */
+export const NO_WORDS = { title: PRIVATE_TITLE, notes: '' } as const;
+
+interface Worded {
+  readonly isPrivate?: boolean;
+  readonly title?: string;
+  readonly notes?: string;
+}
+
+export const hasWords = ({ title = PRIVATE_TITLE, notes = '' }: Worded): boolean =>
+  title !== PRIVATE_TITLE || notes !== '';
+
+export const revealsNothing = (booking: Worded): boolean =>
+  !booking.isPrivate || !hasWords(booking);
+
+/** Peers get the arguments even of an update that is rejected, so such an update is never made. */
+const REVEALS = { message: 'The words of a private booking belong in the personal calendar.' };
+
 export const RoomRow = z.object({
   id: Id,
   name: Name,
@@ -142,9 +161,11 @@ export const BookingRow = z.object({
   start: Time,
   end: Time,
   title: Title,
-  /** The person who made the booking. */
+  /** The organiser, who has made the booking or to whom it was handed over. */
   by: Id,
   notes: Notes,
+  /** If true, the title and the notes are `NO_WORDS`, and the booking has no agenda. */
+  isPrivate: z.exactOptional(z.boolean()),
   createdAt: Time,
   /**
    * When the booking was last moved or edited. After an import, the time at which the other
@@ -187,6 +208,11 @@ export const EngagementRow = BookingRow
   .extend({ place: z.string(), invitedBy: z.exactOptional(Id) });
 export type Engagement = z.infer<typeof EngagementRow>;
 
+/** The words of a private booking, in the personal calendar of the user who has typed them. */
+export const PrivateWordsRow = BookingRow.pick({ id: true, title: true, notes: true })
+  .extend({ writtenAt: Time });
+export type PrivateWords = z.infer<typeof PrivateWordsRow>;
+
 const NamedSlot = z.object({ room: Id, place: z.string(), start: Time, end: Time });
 
 /**
@@ -205,6 +231,14 @@ export const NewsRow = z.object({
   at: Time,
 });
 export type News = z.infer<typeof NewsRow>;
+
+/**
+ * The news that a booking has a new organiser. It has a table of its own, because an older page
+ * would garble a kind of news that it doesn't know.
+ */
+export const HandOverRow = NewsRow.omit({ kind: true, from: true })
+  .extend({ kind: z.literal('handed'), giver: Id, taker: Id });
+export type HandOverNews = z.infer<typeof HandOverRow>;
 
 /**
  * An address to which other calendars can subscribe. `id` is its secret part. Without `room`, the
@@ -396,6 +430,7 @@ const kept = {
 export const BookArgs = BookingRow.omit(kept)
   .extend(slot)
   .superRefine(checkTimes)
+  .refine(revealsNothing, REVEALS)
   .refine(({ by, people = [by] }) => people[0] === by, {
     message: 'The person who made the booking comes first.', path: ['people'],
   });
@@ -419,7 +454,10 @@ export const BookSeriesArgs = z.object({
   const message = timesProblem(start, end);
   const path = ['bookings', index, 'end'];
   if (message !== undefined) context.addIssue({ code: 'custom', message, path });
-}));
+})).refine(
+  ({ notes, bookings }) => bookings.every((booking) => revealsNothing({ notes, ...booking })),
+  REVEALS,
+);
 /**
  * Set when the user undoes a booking. The booking is then cancelled only if nobody else has changed
  * it since.
@@ -449,6 +487,17 @@ export const PeopleArgs = z.object({
   people: z.array(Id).min(1).max(PEOPLE_MAX),
   exactly: z.exactOptional(z.literal(true)),
 });
+/**
+ * `from` is the organiser, and `to` becomes the new one. With `stays`, `from` goes on as a guest.
+ */
+export const HandOverArgs = z.object({
+  id: Id,
+  from: Id,
+  to: Id,
+  stays: z.boolean(),
+  people: everybody,
+}).refine(({ from, to }) => from !== to, { message: 'This is the organiser already.' });
+export type HandOverInput = z.input<typeof HandOverArgs>;
 export const BeginMoveArgs = z.object({ moveId: Id, ids: z.array(Id).max(SERIES_MAX) });
 /**
  * A part that is not named stays as it is, because somebody else may have changed it meanwhile.
@@ -465,14 +514,18 @@ export const MoveArgs = Wish.extend({
   people: everybody,
 }).superRefine(checkTimes);
 const Words = z.object({ title: z.exactOptional(Title), notes: z.exactOptional(Notes) });
+const Editable = Words.extend({ isPrivate: BookingRow.shape.isPrivate });
 /** A text that is not named stays as it is. */
-export const EditArgs = Words.extend({
+export const EditArgs = Editable.extend({
   id: Id,
-  expected: z.exactOptional(Words),
+  expected: z.exactOptional(Editable),
   seen,
   inFile: z.exactOptional(WordsInFile),
   people: everybody,
-});
+}).refine(revealsNothing, REVEALS);
+export const KeepPrivateWordsArgs =
+  z.object({ ids: z.array(Id).min(1).max(SERIES_MAX), title: Title, notes: Notes });
+export const EditPrivateWordsArgs = Words.extend({ id: Id });
 export const CancelArgs = z.object({ id: Id, unlessChanged, seen, people: everybody });
 export const DismissCancelledArgs = z.object({ id: Id });
 export const DismissInvitationArgs = z.object({ id: Id });

@@ -5,8 +5,8 @@
 import { table } from '@oxbow/sdk';
 import { textTable } from '@oxbow/sdk/text';
 import {
-  BookingRow, CancelledRow, EngagementRow, FeedRow, FormerAgendaRow, FormerRevisionRow, MemberRow,
-  MovedRow, NewsRow, PersonRow, RoomRow,
+  BookingRow, CancelledRow, EngagementRow, FeedRow, FormerAgendaRow, FormerRevisionRow,
+  HandOverRow, MemberRow, MovedRow, NewsRow, PersonRow, PrivateWordsRow, RoomRow,
 } from './shapes.js';
 
 export const tables = {
@@ -36,5 +36,7 @@ export const tables = {
   // In a personal calendar:
   engagement: table({ schema: EngagementRow, key: 'id', indexes: { byStart: ['start'] } }),
   news: table({ schema: NewsRow, key: 'id' }),
+  handOver: table({ schema: HandOverRow, key: 'id' }),
+  privateWords: table({ schema: PrivateWordsRow, key: 'id' }),
   feed: table({ schema: FeedRow, key: 'id' }),
 };

@@ -8,10 +8,10 @@
  * booking. The user is told of each booking that stays although the file disagrees with it.
  */
 import {
-  isSameSlot, WordsInFile, type Booking, type BookInput, type EditInput, type Relocation, type Slot,
+  isSameSlot, PRIVATE_TITLE, WordsInFile, type Booking, type BookInput, type EditInput,
+  type Relocation, type Slot,
 } from '../shapes.js';
 import type { Planned } from './plan.js';
-import { PRIVATE_TITLE } from './private.js';
 import type { Window } from './recurrence.js';
 
 /** Looks up bookings that are in the calendar now. */
@@ -225,6 +225,8 @@ function hasMoved(planned: Planned, standing: Booking): boolean {
 function editOf(planned: Planned, standing: Booking): EditInput[] {
   const { booking, inFile } = planned;
   const { inFile: was } = standing;
+  // Only its organiser makes a private booking public again, and never a file.
+  if (standing.isPrivate) return [];
   // A file with one changed date may lack the mark that has made its series private.
   if (planned.ofFirst !== undefined && standing.title === PRIVATE_TITLE) return [];
   const isNew = (name: 'title' | 'notes'): boolean => {
@@ -239,6 +241,7 @@ function editOf(planned: Planned, standing: Booking): EditInput[] {
     id: standing.id,
     ...(isNew('title') ? { title: booking.title } : {}),
     ...(isNew('notes') ? { notes: booking.notes } : {}),
+    ...(booking.isPrivate && { isPrivate: true }),
     // Store only what the file says about the title and the notes. Its time and room are stored by
     // `move`.
     inFile: WordsInFile.parse(inFile),

@@ -1,7 +1,7 @@
 /**
  * Finds the room that the location of an event names. A location often says more than the name, as
  * in "Harbour; Microsoft Teams Meeting" or "HQ-2-Harbour (6) [Screen]", and a name can contain the
- * same separators. So a location can fit several rooms, and then only the user knows which is meant.
+ * same separators. So a location can fit several rooms, and only the user knows which is meant.
  */
 import type { Room } from '../shapes.js';
 

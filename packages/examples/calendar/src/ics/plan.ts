@@ -164,6 +164,7 @@ export function planBookings(events: readonly CalendarEvent[], options: PlanOpti
         ...bookable({ start, end }),
         title: cut(event.title, 200) || 'Untitled',
         notes: cut(event.notes, 4000),
+        ...(event.isPrivate && { isPrivate: true }),
         by: options.by,
         ...(event.zone === undefined ? {} : { zone: event.zone }),
         ...(shared === undefined ? {} : { seriesId: seriesOfUid(shared) ?? `ics-${digest(shared)}` }),

@@ -25,7 +25,7 @@ it.each([
   'CLASS:PRIVATE\r\nCLASS:PUBLIC', 'X-CALENDARSERVER-ACCESS:RESTRICTED',
 ])('an event with %j is booked exactly as if it had other words', (mark) => {
   const bookings = booked([...MONDAY, ...WORDS, mark]);
-  expect(bookings).toMatchObject([{ title: 'Private', notes: '' }]);
+  expect(bookings).toMatchObject([{ title: 'Private', notes: '', isPrivate: true }]);
   expect(bookings).toEqual(booked([...MONDAY, 'SUMMARY:Lunch', mark]));
 });
 
@@ -46,7 +46,12 @@ it('private events without a uid stay apart, although they have the same title a
 
 it('a newer file takes the words from a booking that has become private', () => {
   const { edits } = todoOf([[...MONDAY, ...WORDS, 'CLASS:PRIVATE']], booked([...MONDAY, ...WORDS]));
-  expect(edits).toMatchObject([{ title: 'Private', notes: '' }]);
+  expect(edits).toMatchObject([{ title: 'Private', notes: '', isPrivate: true }]);
+});
+
+it('a newer file gives no words to a booking that is private in this calendar', () => {
+  const hidden = booked([...MONDAY, 'SUMMARY:Lunch']).map((booking) => ({ ...booking, title: 'Private', isPrivate: true }));
+  expect(todoOf([[...MONDAY, ...WORDS]], hidden).edits).toEqual([]);
 });
 
 it('a file with only one changed date of a private series moves that date, and reveals nothing', () => {

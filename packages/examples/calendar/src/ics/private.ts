@@ -2,9 +2,8 @@
  * Everybody in a team reads every booking, and the arguments of its mutations too. So the title and
  * the notes of a private event are dropped while its file is read, before anything is booked.
  */
+import { NO_WORDS } from '../shapes.js';
 import type { ParsedEvent } from './event.js';
-
-export const PRIVATE_TITLE = 'Private';
 
 /**
  * `same` are the events that share a uid. A changed date often repeats the words of its series
@@ -14,7 +13,7 @@ export function withoutPrivateWords(same: readonly ParsedEvent[]): readonly Pars
   if (!same.some(({ isPrivate }) => isPrivate)) return same;
   return same.map((event) => {
     const unsaid = event.unsaid.filter((field) => field !== 'title' && field !== 'notes');
-    return { ...event, isPrivate: true, title: PRIVATE_TITLE, notes: '', unsaid };
+    return { ...event, isPrivate: true, ...NO_WORDS, unsaid };
   });
 }
 

@@ -9,6 +9,7 @@ import { bookable, bookArgs, type Cancelled } from '../shapes.js';
 import { noticeOf, type MovedBooking } from './notices.js';
 import { attempt, type Opened } from './attempt.js';
 import { bookingOf, mishapsOf, type Mishap } from './passages.js';
+import { setWordsAside } from './private-words.js';
 import {
   cancelledId, cancelledOf, invitationsIn, invitedId, movedId, movedOf, namesOf, newsId, newsIn,
   noticeId, withPeople, withSeen,
@@ -91,7 +92,10 @@ export function inboxOf(opened: Opened): Inbox {
     },
     retry: (id, args) => {
       const conflict = conflictOf(id);
-      return conflict && attempt(opened, () => conflict.retry(withPeople(team, { ...args })));
+      return conflict && attempt(opened, () => {
+        const inTeam = 'title' in args ? setWordsAside(opened, args) : args;
+        return conflict.retry(withPeople(team, { ...inTeam }));
+      });
     },
   };
 }

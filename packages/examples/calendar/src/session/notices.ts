@@ -3,8 +3,8 @@
  * an entry in the replica's list of conflicts, and also has what is needed for another try.
  */
 import type {
-  BlockedBy, Booking, BookSeriesInput, Busy, Cancelled, ChangedSince, Engagement, Moved, News,
-  Room, Slot, StillBooked,
+  BlockedBy, Booking, BookSeriesInput, Busy, Cancelled, ChangedSince, Engagement, HandOverNews,
+  Moved, News, PrivateWords, Room, Slot, StillBooked,
 } from '../shapes.js';
 import { guestsOf, PEOPLE_MAX } from '../shapes.js';
 import { quoted } from '../quote.js';
@@ -64,6 +64,8 @@ export interface Notice {
   /** The title of the booking. Empty if it is no longer known. */
   readonly title: string;
   readonly notes: string;
+  /** Set if the booking is private, so that another try is private too. */
+  readonly isPrivate?: true;
   /** Set if the notice is about an agenda: the user's words, and whether it can be opened. */
   readonly passage?: { readonly words: string; readonly hasAgenda: boolean };
   /** The people who were invited, if the notice is about them. */
@@ -97,6 +99,7 @@ export interface Names extends Today {
    * title.
    */
   booking(id: string): Booking | undefined;
+  privateWords?(id: string): PrivateWords | undefined;
   /**
    * The booking that takes this room or one of the people at this time, as far as this device
    * knows.
@@ -126,6 +129,7 @@ interface AskedArgs {
   readonly id?: string;
   readonly title?: string;
   readonly notes?: string;
+  readonly isPrivate?: boolean;
   readonly room?: string;
   readonly start?: number;
   readonly end?: number;
@@ -151,7 +155,10 @@ const REASONS: Readonly<Record<string, string>> = {
   'slot-refused': 'None of your choices was free.',
   'too-many-people': `At most ${PEOPLE_MAX} people can take part.`,
   'not-invited': 'Only the organiser and guests can edit this agenda.',
+  'booking-private': 'This booking is private, so it can’t have words that the team could read.',
+  'has-agenda': 'The team can read its agenda. Delete that text to make the booking private.',
   'not-organiser': 'Only its organiser or an administrator can change this booking.',
+  'not-a-colleague': 'That person is no longer in this calendar.',
   'admins-only': 'Only an administrator can do that.',
   forbidden: 'You aren’t allowed to do that in this calendar.',
   'mutation-unknown': 'The server is older than this page, and cannot do this yet.',
@@ -268,6 +275,7 @@ const FORGOTTEN: Readonly<Record<string, string>> = {
   edit: 'reads as it did before',
   invite: 'has the same people as before',
   uninvite: 'has the same people as before',
+  handOver: 'has its old organiser again',
   cancel: 'is no longer cancelled',
   cancelSeries: 'is no longer cancelled',
 };
@@ -278,6 +286,7 @@ const REFUSED: Readonly<Record<string, string>> = {
   move: 'was not moved',
   edit: 'was not changed',
   uninvite: 'has the same people as before',
+  handOver: 'was not handed over',
   editRoom: 'was not changed',
   removeRoom: 'was not removed',
   cancel: 'was not cancelled',
@@ -360,10 +369,15 @@ export function noticeOf(facts: ConflictFacts, names: Names): Notice {
   }
 }
 
+/** A private booking with the words that the user has typed, which no update of the team has. */
+const asTyped = <A extends AskedArgs>(booking: A, names: Names): A =>
+  (booking.isPrivate ? { ...booking, ...names.privateWords?.(booking.id ?? '') } : booking);
+
 function toldOf(facts: ConflictFacts, names: Names): Notice {
-  const asked = askedOf(facts);
-  const then = wordsThen(facts, asked.id);
-  const known = asked.id === undefined ? undefined : names.booking(asked.id);
+  const asked = asTyped(askedOf(facts), names);
+  const then = asTyped(wordsThen(facts, asked.id), names);
+  const standing = asked.id === undefined ? undefined : names.booking(asked.id);
+  const known = standing && asTyped(standing, names);
   const title = asked.title ?? known?.title ?? then.title ?? nameOfRoom(asked.id, names) ?? '';
   const nameless = facts.name.endsWith('Room') ? 'A room' : 'A booking';
   const name = title === '' ? nameless : quoted(title);
@@ -375,6 +389,7 @@ function toldOf(facts: ConflictFacts, names: Names): Notice {
   const common = {
     again: againOf(facts), isUndone, bookingId: asked.id, wanted, title,
     notes: asked.notes ?? then.notes ?? '',
+    ...([asked, known, then].some((one) => one?.isPrivate) && { isPrivate: true as const }),
     seriesId: asked.seriesId ?? known?.seriesId ?? then.seriesId,
     slot: slotOf(known ?? then) ?? wanted,
     invited: invitedBy(facts, asked),
@@ -462,7 +477,7 @@ export function missedNotice({ booking, code, blocker }: MissedDate, names: Name
 
 /** The notice for a booking of the user that somebody else has cancelled. */
 export function cancelledNotice(was: Cancelled, names: Names): Notice {
-  const { id, title, notes, room, start, end, seriesId, cancelledBy } = was;
+  const { id, title, notes, room, start, end, seriesId, cancelledBy } = asTyped(was, names);
   const slot = { room, start, end };
   return {
     kind: 'cancelled',
@@ -470,6 +485,7 @@ export function cancelledNotice(was: Cancelled, names: Names): Notice {
     text: `You had booked ${placeText(slot, names)}.`,
     bookingId: id, wanted: slot, again: undefined, isUndone: nameOfRoom(room, names) !== undefined,
     got: undefined, title, notes, seriesId, slot, invited: guestsOf(was),
+    ...(was.isPrivate && { isPrivate: true }),
   };
 }
 
@@ -478,7 +494,7 @@ export function cancelledNotice(was: Cancelled, names: Names): Notice {
  * back if its old place is free.
  */
 export function movedNotice({ was, booking, blocker }: MovedBooking, names: Names): Notice {
-  const { id, title, notes, room, start, end, seriesId } = booking;
+  const { id, title, notes, room, start, end, seriesId, isPrivate } = asTyped(booking, names);
   const wanted = { room: was.room, start: was.start, end: was.end };
   const got = { room, start, end };
   const isFree = blocker === undefined && nameOfRoom(was.room, names) !== undefined;
@@ -491,6 +507,7 @@ export function movedNotice({ was, booking, blocker }: MovedBooking, names: Name
     text: `It was in ${placeText(wanted, names)}.${taken ?? ''}`,
     bookingId: id, wanted, again: undefined, isUndone: isFree, got, title, notes, seriesId,
     slot: wanted,
+    ...(isPrivate && { isPrivate }),
   };
 }
 
@@ -511,8 +528,8 @@ export function invitedNotice(meeting: Engagement, names: Names): Notice {
 }
 
 /** The notice for news in the user's personal calendar. The meeting may belong to another team. */
-export function newsNotice(news: News, names: Names): Notice {
-  const { kind, bookingId, seriesId, title, slot, from = slot } = news;
+export function newsNotice(news: News | HandOverNews, names: Names): Notice {
+  const { bookingId, seriesId, title, slot } = news;
   const who = whoText(news.by, names);
   const where = (named: News['slot']): string =>
     `${named.place}, ${names.clock.slotText(named, names.now)}`;
@@ -520,6 +537,14 @@ export function newsNotice(news: News, names: Names): Notice {
     isNews: true, bookingId, seriesId, title, slot, got: names.booking(bookingId),
     wanted: undefined, again: undefined, isUndone: false, notes: '',
   } as const;
+  if (news.kind === 'handed') {
+    const isTaker = news.taker === names.me;
+    const taker = isTaker ? 'you' : names.personName(news.taker);
+    const headline = `${who} has handed ${quoted(title)} over to ${taker}`;
+    const text = `It is in ${where(slot)}. You are ${isTaker ? 'now' : 'no longer'} its organiser.`;
+    return { ...common, kind: 'invited', headline, text };
+  }
+  const { kind, from = slot } = news;
   if (kind === 'moved') {
     const what = `${who} moved ${quoted(title)}`;
     const headline = `${what} to ${where(slot)}`;

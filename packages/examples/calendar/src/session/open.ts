@@ -20,6 +20,7 @@ import { nearbyOf } from './nearby.js';
 import { needlessOf } from './needless.js';
 import { plainReason } from './notices.js';
 import { pointingStore } from './pointing.js';
+import { editWords, resendLostWords, setSeriesWordsAside, setWordsAside } from './private-words.js';
 import {
   allPeople, allRooms, asBooking, bookingsWithin, meetingsWithin, missedOf, seriesIn, withPeople,
   withSeen, type Calendar, type Team,
@@ -84,7 +85,8 @@ export async function sessionOn(
   // user has another meeting. For the other people the server finds that out.
   const own = await replica.open(calendarOf(me));
   forgetNeedless(team);
-  const steps = stepsOf(team);
+  resendLostWords(own);
+  const steps = stepsOf(replica);
   const session = sessionOf({ replica, team, own, me, decider, hasRoles, clock, steps });
   // With real sign-in, the server has added the user already.
   const stopJoining = hasRoles ? undefined : joinTeam(replica, team, { ...look, id: me });
@@ -232,8 +234,9 @@ function sessionOf(opened: Opened): Omit<Session, 'close'> {
     },
     mayChange: isChangeable,
     nameOf,
-    book: (booking) => attempt(opened, () => mutate.book(booking)),
-    bookSeries: (series) => attempt(opened, () => mutate.bookSeries(series)),
+    book: (booking) => attempt(opened, () => mutate.book(setWordsAside(opened, booking))),
+    bookSeries: (series) =>
+      attempt(opened, () => mutate.bookSeries(setSeriesWordsAside(opened, series))),
     move: (to) => attemptOn(to.id, () =>
       mutate.move(asSeen(newIn(to, standing(team, to.id))))),
     beginMove: (ids) => {
@@ -241,8 +244,13 @@ function sessionOf(opened: Opened): Omit<Session, 'close'> {
       attempt(opened, () => mutate.beginMove({ moveId, ids: [...ids] }));
       return moveId;
     },
-    edit: (change) => attemptOn(change.id, () => mutate.edit(asSeen(change))),
+    edit: (change) => attemptOn(change.id, () =>
+      editWords(opened, change, (inTeam) => mutate.edit(asSeen(inTeam)))),
     cancel: (id) => attemptOn(id, () => mutate.cancel(asSeen({ id }))),
+    handOver: (id, to, stays) => attemptOn(id, () => {
+      const from = team.query((tx) => tx.booking.get(id)?.by) ?? me;
+      return mutate.handOver(withPeople(team, { id, from, to, stays }));
+    }),
     invite: (id, people) => attempt(opened, () => mutate.invite(ofGuests(id, people, false))),
     uninvite: (id, people) => attempt(opened, () => mutate.uninvite(ofGuests(id, people, true))),
     series: (id, now) => team.query((tx) => seriesIn(tx, id, now)),

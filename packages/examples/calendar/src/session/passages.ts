@@ -79,7 +79,7 @@ export function mishapNotice(team: Team, mishap: Mishap, names: Names): Notice {
   const what = words === '' ? 'Your changes' : 'Your words';
   const isUnsure = code === 'unknown';
   const refused = isUnsure ? `may be missing from ${agenda}` : `are not in ${agenda}`;
-  const mayWrite = booking !== undefined && takesPart(booking, names.me);
+  const mayWrite = booking !== undefined && !booking.isPrivate && takesPart(booking, names.me);
   return {
     kind: kind === 'displaced' ? 'moved' : 'refused',
     headline: `${what} ${kind === 'displaced' ? `have moved in ${agenda}` : refused}`,

@@ -6,7 +6,9 @@ import { distinctPeople, namerOf } from '../namesakes.js';
 import { marksOf } from '../seen.js';
 import type { calendar } from '../app.js';
 import { LENGTH_MAX_MS, SERIES_MAX } from '../shapes.js';
-import type { Booking, Cancelled, Engagement, Moved, News, Person, Room } from '../shapes.js';
+import type {
+  Booking, Cancelled, Engagement, HandOverNews, Moved, News, Person, Room,
+} from '../shapes.js';
 import { inTheWay } from '../slots.js';
 import { isSameName } from '../starter.js';
 import type { Clock } from '../time/clock.js';
@@ -103,7 +105,8 @@ export const invitationsIn = (tx: Tx): readonly Engagement[] =>
   tx.engagement.index('byStart').all().filter(({ invitedBy }) => invitedBy !== undefined);
 
 /** The unread news in a personal calendar, newest first. */
-export const newsIn = (tx: Tx): readonly News[] => tx.news.all().toSorted((a, b) => b.at - a.at);
+export const newsIn = (tx: Tx): readonly (News | HandOverNews)[] =>
+  [...tx.news.all(), ...tx.handOver.all()].sort((a, b) => b.at - a.at);
 
 /**
  * If the conflict is about a new series: the dates that could not be booked and are still not
@@ -125,7 +128,8 @@ export function missedOf(
 }
 
 export function namesOf(
-  { team, me, decider }: { team: Team; me: string; decider: Names['decider'] }, clock: Clock,
+  { team, own, me, decider }: { team: Team; own: Team; me: string; decider: Names['decider'] },
+  clock: Clock,
 ): Names {
   return team.query((tx) => {
     return {
@@ -136,6 +140,7 @@ export function namesOf(
       rooms: tx.room.all(),
       personName: namerOf(tx),
       booking: (id: string) => team.query((now) => now.booking.get(id)),
+      privateWords: (id: string) => own.query((now) => now.privateWords.get(id)),
       bookingIn: (slot) =>
         inTheWay(team.query((now) => bookingsWithin(now, slot.start, slot.end)), slot),
     };
@@ -168,7 +173,7 @@ export function withSeen<A extends { readonly id: string } | { readonly ids: rea
 
 export const noticeId = ({ id }: Conflict): string => `${id.replica}/${id.seq}`;
 export const invitedId = ({ id }: Engagement): string => `invited ${id}`;
-export const newsId = ({ id, at }: News): string => `news ${id} ${at}`;
+export const newsId = ({ id, at }: Pick<News, 'id' | 'at'>): string => `news ${id} ${at}`;
 export const cancelledId = ({ id }: Pick<Cancelled, 'id'>): string => `cancelled ${id}`;
 /**
  * The id contains the time of the move, so that another move of the same booking gives a new

@@ -101,6 +101,7 @@ export interface Session {
   mayChange(booking: Booking): boolean;
   nameOf(user: string): string;
 
+  /** `book`, `bookSeries`, `edit` and `retry` keep the words of a private booking from the team. */
   book(booking: BookInput): Outlook;
   bookSeries(series: BookSeriesInput): Outlook;
   /**
@@ -115,6 +116,8 @@ export interface Session {
   beginMove(ids: readonly string[]): string;
   edit(change: EditInput): Outlook;
   cancel(id: string): Outlook;
+  /** Makes a colleague the organiser. With `stays`, the old organiser becomes a guest. */
+  handOver(id: string, to: string, stays: boolean): Outlook;
   /** Invites people to a booking that exists. */
   invite(id: string, people: readonly string[]): Outlook;
   uninvite(id: string, people: readonly string[]): Outlook;

@@ -4,7 +4,7 @@
  * words for a step that cannot be undone.
  */
 import { OxbowError } from '@oxbow/sdk';
-import type { Receipt } from '@oxbow/sdk';
+import type { Receipt, Replica } from '@oxbow/sdk';
 import { undoStack, type UndoStack } from '@oxbow/sdk/undo';
 import type { Calendar, Team } from './reading.js';
 
@@ -33,7 +33,8 @@ const REASONS: Readonly<Record<string, string>> = {
 
 const reasonOf = ({ code }: OxbowError): string => REASONS[code] ?? 'This cannot be done here.';
 
-export const stepsOf = (team: Team): Steps => undoStack<Calendar, Label>(team, {
+/** The stack covers the personal calendar too, which has the words of private bookings. */
+export const stepsOf = (replica: Replica<Calendar>): Steps => undoStack<Calendar, Label>(replica, {
   record: 'groups',
   undo: (receipt, label, error) => {
     if (label?.stuck !== undefined) throw new OxbowError('undo-unknown', label.stuck);

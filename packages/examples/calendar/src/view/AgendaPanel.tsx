@@ -47,7 +47,7 @@ export function AgendaPanel({ session, bookingId, notices, actions, onClose }: A
   const [title, setTitle] = useState(booking?.title ?? '');
   if (booking !== undefined && booking.title !== title) setTitle(booking.title);
   useEffect(rememberFocus, []);
-  const mayWrite = booking !== undefined && takesPart(booking, session.me);
+  const mayWrite = booking !== undefined && !booking.isPrivate && takesPart(booking, session.me);
   const isFocused = document.hasFocus() && !isTouched();
   const authors = (booking === undefined ? [] : booking.people ?? [booking.by])
     .map((id) => (id === session.me ? 'you' : people.find((one) => one.id === id)?.name ?? id));
@@ -64,9 +64,10 @@ export function AgendaPanel({ session, bookingId, notices, actions, onClose }: A
           <Icon name="close" />
         </button>
       </header>
-      {booking === undefined ? (
+      {booking === undefined || booking.isPrivate ? (
         <p className="because" role="status">
-          This booking is no longer in the calendar. Booking it again restores its agenda.
+          {booking ? 'This booking is private. It has no agenda, which the team could read.'
+            : 'This booking is no longer in the calendar. Booking it again restores its agenda.'}
         </p>
       ) : (
         <p className="hint">

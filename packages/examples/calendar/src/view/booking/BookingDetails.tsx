@@ -8,7 +8,7 @@ import {
 import { flushSync } from 'react-dom';
 import type { Act, Session } from '../../session/session.js';
 import { listed } from '../../session/notices.js';
-import { guestsOf, type Booking } from '../../shapes.js';
+import { guestsOf, hasWords, type Booking } from '../../shapes.js';
 import { plural } from '../../time/clock.js';
 import { roomColour } from '../basics/colour.js';
 import { bookingOf, cardOf, focusBooking } from '../basics/focus.js';
@@ -34,6 +34,7 @@ export interface BookingDetailsProps {
   onEdit(bookingId: string): void;
   onAgenda(bookingId: string): void;
   onExtend(bookingId: string): void;
+  onHandOver(bookingId: string): void;
   onShow(bookingId: string): void;
   onClose(): void;
 }
@@ -62,7 +63,7 @@ function useBeside(dialog: RefObject<HTMLElement | null>, bookingId: string): vo
   }, [dialog, bookingId]);
 }
 
-function Facts({ session, booking, now, onExtend }: BookingDetailsProps) {
+function Facts({ session, booking, now, onExtend, onHandOver }: BookingDetailsProps) {
   const clock = useClock();
   const people = usePeople(session);
   const room = useRooms(session).find(({ id }) => id === booking.room);
@@ -94,7 +95,23 @@ function Facts({ session, booking, now, onExtend }: BookingDetailsProps) {
         <span>Booked by {nameOf(booking.by)}</span>
         {guests.length > 0 && <span className="hint">With {listed(guests)}</span>}
         {declined.length > 0 && <span className="hint">Declined by {listed(declined)}</span>}
+        {session.mayChange(booking) && (
+          <button
+            type="button"
+            className="link"
+            onClick={() => onHandOver(booking.id)}
+            data-testid="change-organiser"
+          >
+            Hand over
+          </button>
+        )}
       </li>
+      {booking.isPrivate && (
+        <li data-testid="is-private">
+          <Icon name="lock" />
+          {hasWords(booking) ? 'Only you see the title and the notes' : 'This booking is private'}
+        </li>
+      )}
       {booking.notes !== '' && <li><Icon name="notes" /><p dir="auto">{booking.notes}</p></li>}
       {session.booking(booking.id)?.committed === false && (
         <li className="is-taken"><Icon name="cloud" />Waiting for the {session.decider}</li>
@@ -163,8 +180,12 @@ export function BookingDetails(props: BookingDetailsProps) {
             <Icon name="close" />
           </button>
         </header>
-        <Facts {...props} onExtend={() => leaveFor(onExtend)} />
-        <AgendaButton agenda={agenda} onOpen={() => leaveFor(onAgenda)} />
+        <Facts
+          {...props}
+          onExtend={() => leaveFor(onExtend)}
+          onHandOver={() => leaveFor(props.onHandOver)}
+        />
+        {!booking.isPrivate && <AgendaButton agenda={agenda} onOpen={() => leaveFor(onAgenda)} />}
         {!isCancelling && <Declining {...{ session, booking }} act={closeAndAct} />}
         {!mayChange && (
           <p className="hint" data-testid="not-yours">

@@ -4,6 +4,7 @@
  * calendar books the first alternative that is free.
  */
 import { useState } from 'react';
+import { NO_WORDS } from '../../shapes.js';
 import { AgendaButton } from './AgendaButton.js';
 import type { Cancelling } from './cancelling.js';
 import { CancelQuestion } from './CancelQuestion.js';
@@ -13,6 +14,7 @@ import { Availability, Overnight, type Known } from './fields.js';
 import { slotOfText, zoneOf, type BookingForm, type Draft, type SlotText } from './form.js';
 import { changedIn } from './open-form.js';
 import { PeopleField } from './PeopleField.js';
+import { PrivateField } from './PrivateField.js';
 import { following } from './proposals.js';
 import { RepeatFields } from './RepeatFields.js';
 import { SlotFields } from './SlotFields.js';
@@ -27,6 +29,8 @@ export interface BookingDialogProps extends SubmitProps {
   readonly cancelling: Cancelling | undefined;
   /** The plain text of the booking's agenda. */
   readonly agenda: string;
+  /** False if the calendar drops the words of a private booking. */
+  readonly keepsWords: boolean;
   onAgenda(bookingId: string): void;
   onClose(): void;
 }
@@ -38,6 +42,8 @@ interface FieldsProps {
   readonly isNew: boolean;
   /** A colleague's title does not get the focus, so that stray keys cannot change it. */
   readonly isOwn: boolean;
+  readonly keepsWords: boolean;
+  readonly isPublished: boolean;
   readonly form: BookingForm;
   /**
    * The time zone in which the booking was made. For a new one, the zone that the calendar shows.
@@ -48,7 +54,12 @@ interface FieldsProps {
   onChange(form: BookingForm): void;
 }
 
-function Fields({ isPlacing, isNew, isOwn, form, zone, self, known, onChange }: FieldsProps) {
+function Fields(props: FieldsProps) {
+  const { isPlacing, isNew, isOwn, form, zone, self, known, onChange } = props;
+  const { keepsWords, isPublished } = props;
+  const { isPrivate = false } = form;
+  const isWordless = isPrivate && !(isOwn && keepsWords);
+  const words = isWordless ? NO_WORDS : form;
   const clock = useClock();
   const first = slotOfText(form.slot, clock);
   const place = (slot: SlotText): void => {
@@ -64,12 +75,17 @@ function Fields({ isPlacing, isNew, isOwn, form, zone, self, known, onChange }: 
           data-first={isOwn || undefined}
           required
           maxLength={200}
-          value={form.title}
+          value={words.title}
+          disabled={isWordless}
           data-testid="field-title"
           placeholder="Add a title"
           onChange={(e) => onChange({ ...form, title: e.target.value })}
         />
       </label>
+      <PrivateField
+        {...{ isPrivate, isOwn, keepsWords, isPublished }}
+        onChange={(isTicked) => onChange({ ...form, isPrivate: isTicked })}
+      />
       <SlotFields
         value={form.slot}
         zone={zone}
@@ -111,7 +127,8 @@ function Fields({ isPlacing, isNew, isOwn, form, zone, self, known, onChange }: 
         <textarea
           rows={2}
           maxLength={4000}
-          value={form.notes}
+          value={words.notes}
+          disabled={isWordless}
           data-testid="field-notes"
           onChange={(e) => onChange({ ...form, notes: e.target.value })}
         />
@@ -141,11 +158,15 @@ export function BookingDialog(props: BookingDialogProps) {
     <Dialog title={headingOf(draft)} testId="booking-dialog" onClose={onClose} onSubmit={submit}>
       {draft.because !== undefined && <p className="because">{draft.because}</p>}
       {provenance !== undefined && <p className="hint">{provenance}</p>}
-      {!isNew && <AgendaButton agenda={agenda} onOpen={() => onAgenda(bookingId)} />}
+      {!isNew && !draft.isPrivate && (
+        <AgendaButton agenda={agenda} onOpen={() => onAgenda(bookingId)} />
+      )}
       <Fields
         isPlacing={isPlacing}
         isNew={isNew && !isRetry}
         isOwn={cancelling?.owner === undefined}
+        keepsWords={props.keepsWords}
+        isPublished={!isNew && !draft.isPrivate}
         form={form}
         zone={zoneOf(draft, clock)}
         self={draft.bookingId}

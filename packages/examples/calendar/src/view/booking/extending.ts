@@ -44,14 +44,15 @@ export function extensionOf(
   returning: readonly string[] = [],
 ): string | { readonly count: number; book(): Outlook } {
   if (repeat === undefined) return 'Choose how the series repeats.';
-  const { by, title, notes, room, seriesId = model.id } = model;
+  const { by, title, notes, isPrivate, room, seriesId = model.id } = model;
   const after = endOfSeries(session, model);
   const dates = datesOf({ room, ...bookable(model) }, { ...repeat, after }, zone);
   if (dates.length === 0) return 'Choose an end that is after the last date of the series.';
   if (session.series(model.id, model.start).length + dates.length > SERIES_MAX)
     return `A series can have at most ${plural(SERIES_MAX, 'date')} ahead.`;
 
-  const common = { by, title, zone, seriesId, repeats: repeat.every };
+  const privacy = isPrivate && { isPrivate };
+  const common = { by, title, zone, seriesId, repeats: repeat.every, ...privacy };
   const bookings = dates.map((slot) => ({ ...common, ...slot, id: newId() }));
   const guests = guestsOfSeries(session, model, returning);
   return { count: dates.length, book: () => bookDates(session, { notes, bookings }, guests) };

@@ -2,7 +2,7 @@
  * The values of the booking form as text, and what they mean in a time zone. These are pure
  * functions. The dialog only shows their results.
  */
-import { timesProblem, type Booking, type Slot } from '../../shapes.js';
+import { PRIVATE_TITLE, timesProblem, type Booking, type Slot } from '../../shapes.js';
 import { datesOf, type Repeat } from '../../repeat.js';
 import { inTheWay, type Wanted } from '../../slots.js';
 import { Clock, dateTextOf, wallOfInputs } from '../../time/clock.js';
@@ -46,6 +46,7 @@ export interface BookingForm {
   readonly zone?: string;
   readonly title: string;
   readonly notes: string;
+  readonly isPrivate?: boolean;
   readonly slot: SlotText;
   readonly wishes: readonly WishText[];
   /** True if any free room will do when neither the first choice nor one of `wishes` is free. */
@@ -88,6 +89,7 @@ export interface Draft {
   readonly zone?: string;
   readonly title: string;
   readonly notes: string;
+  readonly isPrivate?: boolean;
   readonly slot: Slot;
   readonly wishes: readonly Slot[];
   readonly anyRoom?: boolean;
@@ -139,6 +141,7 @@ export const formOf = (draft: Draft, clock: Clock): BookingForm => ({
   zone: clock.zone,
   title: draft.title,
   notes: draft.notes,
+  ...(draft.isPrivate && { isPrivate: true }),
   slot: textOf(draft, clock),
   wishes: draft.wishes.map((wish, index) => wishText(wish, `draft-${index}`, clock)),
   ...(draft.anyRoom && { anyRoom: true }),
@@ -282,7 +285,7 @@ function slotProblem({ date, from, to }: SlotText, clock: Clock): string {
 /** The values of the form, or a sentence that says what is wrong with them. */
 export function submissionOf(form: BookingForm, clock: Clock): Submission | string {
   const { invited = [] } = form;
-  const title = form.title.trim();
+  const title = form.title.trim() || (form.isPrivate ? PRIVATE_TITLE : '');
   if (title === '') return 'Give the booking a title.';
   const slot = slotOfText(form.slot, clock);
   if (slot === undefined) return slotProblem(form.slot, clock);

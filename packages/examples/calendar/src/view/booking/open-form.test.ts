@@ -22,12 +22,20 @@ function opened(typed: Partial<BookingForm> = {}, slot: Partial<SlotText> = {}):
 describe('the form of a booking that somebody else changes meanwhile', () => {
   const moved = { ...booking, start: start + 5 * HOUR, end: start + 6 * HOUR, notes: 'Bring maps' };
 
+  it('gets the tick for a private booking, but never loses it', () => {
+    const hidden = followed(opened(), { ...booking, isPrivate: true }, clock);
+    expect(hidden.form.isPrivate).toBe(true);
+    expect(changedIn(hidden, clock).privacy).toBe(false);
+    const published = followed({ ...hidden, form: { ...hidden.form, notes: 'Secret' } }, booking, clock);
+    expect(published.form).toMatchObject({ notes: 'Secret', isPrivate: true });
+  });
+
   it('keeps what the user typed, updates the rest, and saves only the typed parts', () => {
     const now = followed(opened({ title: 'Planning' }), moved, clock);
     expect(now.form).toMatchObject({
       title: 'Planning', notes: 'Bring maps', slot: { from: '14:00', to: '15:00' },
     });
-    expect(changedIn(now, clock)).toEqual({ title: true, notes: false, slot: false, guests: false });
+    expect(changedIn(now, clock)).toEqual({ title: true, notes: false, privacy: false, slot: false, guests: false });
   });
 
   it('updates start and end together, and the room and the day separately', () => {
@@ -60,7 +68,7 @@ describe('the form of a booking that somebody else changes meanwhile', () => {
     const there = new Clock('Asia/Kolkata', 'en-GB');
     const landed = followed(opened({ title: 'Planning' }), booking, there);
     expect(landed.form.slot).toMatchObject({ from: '12:30', to: '13:30' });
-    expect(changedIn(landed, there)).toEqual({ title: true, notes: false, slot: false, guests: false });
+    expect(changedIn(landed, there)).toEqual({ title: true, notes: false, privacy: false, slot: false, guests: false });
     const typed = followed(opened({}, { from: '23:00', to: '23:30' }), booking, there);
     expect(typed.form.slot).toMatchObject({ date: '2026-05-05', from: '02:30', to: '03:00' });
     const { title, notes, slot, wishes } = opened().draft;

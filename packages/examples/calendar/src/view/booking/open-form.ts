@@ -70,7 +70,11 @@ export function followed(open: OpenForm, booking: Booking | undefined, clock: Cl
   if (booking === undefined) return { form, draft: anew(draft.bookingId, draft) };
   const { title, notes, room, start, end } = booking;
   const invited = guestsOf(booking);
-  const current = { ...draft, title, notes, slot: { room, start, end }, invited };
+  const { isPrivate: wasPrivate, ...rest } = draft;
+  const privacy = booking.isPrivate && { isPrivate: true };
+  const current = { ...rest, title, notes, ...privacy, slot: { room, start, end }, invited };
+  // Only the user removes the tick, because they may have typed words that rely on it.
+  const isPrivate = form.isPrivate || (booking.isPrivate && !wasPrivate);
   const { joining, leaving } = changedGuests({ draft, form });
   const [was, is] = [formOf(draft, clock), formOf(current, clock)];
   return {
@@ -79,6 +83,7 @@ export function followed(open: OpenForm, booking: Booking | undefined, clock: Cl
       zone: clock.zone,
       title: follow(form.title, was.title, is.title),
       notes: follow(form.notes, was.notes, is.notes),
+      ...(isPrivate && { isPrivate }),
       slot: followedSlot(form.slot, was.slot, is.slot),
       wishes: form.wishes,
       ...(form.anyRoom && { anyRoom: true }),
@@ -91,6 +96,7 @@ export function followed(open: OpenForm, booking: Booking | undefined, clock: Cl
 export interface Changed {
   readonly title: boolean;
   readonly notes: boolean;
+  readonly privacy: boolean;
   readonly slot: boolean;
   readonly guests: boolean;
 }
@@ -105,6 +111,7 @@ export function changedIn({ draft, form }: OpenForm, clock: Clock): Changed {
   return {
     title: form.title !== was.title,
     notes: form.notes !== was.notes,
+    privacy: Boolean(form.isPrivate) !== Boolean(was.isPrivate),
     slot: !isSameSlot(form.slot, was.slot),
     guests: joining.length + leaving.length > 0,
   };

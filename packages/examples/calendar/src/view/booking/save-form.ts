@@ -47,8 +47,9 @@ export function saveForm(calendar: Calendar, saving: Saving): Outlook | undefine
     // and stays for the other dates. In both cases, make an ordinary booking.
     return calendar.retry(settles, booking) ?? calendar.book(booking);
   }
-  const made = { submission, changed: changedIn(open, clock), guests: changedGuests(open) };
-  const { changed } = made;
+  const { isPrivate = false } = open.form;
+  const changed = changedIn(open, clock);
+  const made = { submission, isPrivate, changed, guests: changedGuests(open) };
   if (settles !== undefined && again === 'move' && bookingId !== undefined)
     return change(calendar, bookingId, { ...made, settles });
   if (settles !== undefined) calendar.accept(settles);
@@ -120,6 +121,7 @@ export function blockerIn(
 
 interface Change {
   readonly submission: Submission;
+  readonly isPrivate: boolean;
   readonly changed: Changed;
   readonly guests: ChangedGuests;
   readonly moveId?: string | undefined;
@@ -144,12 +146,14 @@ function change(calendar: Calendar, id: string, made: Change): Outlook | undefin
 }
 
 function changeWords(
-  calendar: Calendar, id: string, { submission, changed }: Pick<Change, 'submission' | 'changed'>,
+  calendar: Calendar, id: string, { submission, isPrivate, changed }: Change,
 ): Outlook | undefined {
-  if (!changed.title && !changed.notes) return undefined;
+  if (!changed.title && !changed.notes && !changed.privacy) return undefined;
   const title = changed.title ? { title: submission.title } : {};
   const notes = changed.notes ? { notes: submission.notes } : {};
-  return calendar.edit({ id, ...title, ...notes });
+  // Another date of the series may be public, and must become private with these words.
+  const privacy = isPrivate || changed.privacy ? { isPrivate } : {};
+  return calendar.edit({ id, ...title, ...notes, ...privacy });
 }
 
 /** Returns the refusal if one of the two changes was refused. */
@@ -162,11 +166,13 @@ function placeOf({ slot: { room, start, end }, orElse }: Submission) {
   return { room, start, end, orElse: [...orElse] };
 }
 
-function newBooking({ me }: Calendar, { submission, newId, clock }: Saving): BookInput {
+const privacyOf = ({ form }: OpenForm) => (form.isPrivate ? { isPrivate: true } : {});
+
+function newBooking({ me }: Calendar, { open, submission, newId, clock }: Saving): BookInput {
   const { title, notes, invited } = submission;
   const people = participants(me, invited);
   const common = { id: newId, by: me, zone: clock.zone, title, notes, ...(people && { people }) };
-  return { ...common, ...placeOf(submission) };
+  return { ...common, ...privacyOf(open), ...placeOf(submission) };
 }
 
 /**
@@ -188,6 +194,6 @@ function newSeries({ me }: Calendar, { open, submission, newId, clock }: Saving)
   const repeats = open.form.repeat && { repeats: open.form.repeat.every };
   const common = { by: me, zone: clock.zone, title, seriesId: newId, ...repeats };
   const bookings = dates.map((slot, index) =>
-    ({ ...common, ...slot, id: index === 0 ? newId : `${newId}-${index + 1}` }));
+    ({ ...common, ...privacyOf(open), ...slot, id: index === 0 ? newId : `${newId}-${index + 1}` }));
   return { notes, bookings };
 }

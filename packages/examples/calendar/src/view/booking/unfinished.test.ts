@@ -5,12 +5,12 @@ import { forgetUnfinished, keepUnfinished, keptUnfinished } from './unfinished.j
 
 const unfinished: OpenForm = {
   draft: {
-    bookingId: 'b1', zone: 'Europe/Berlin', title: 'Review', notes: '',
+    bookingId: 'b1', zone: 'Europe/Berlin', title: 'Review', notes: '', isPrivate: true,
     slot: { room: 'blue', start: 1, end: 2 }, wishes: [], invited: ['ann'],
   },
   form: {
     zone: 'Europe/Berlin',
-    title: 'Review of', notes: '',
+    title: 'Review of', notes: '', isPrivate: true,
     slot: { room: 'blue', date: '2026-10-25', from: '02:30', to: '03:30', fromFold: 'second' },
     wishes: [{ key: 'w', room: 'hall', date: '', from: '' }],
     invited: ['ann', 'cal'],

@@ -20,6 +20,7 @@ const Kept = z.object({
     zone: z.exactOptional(z.string()),
     title: z.string(),
     notes: z.string(),
+    isPrivate: z.exactOptional(z.boolean()),
     slot: Slot,
     wishes: z.array(Slot),
     invited: z.exactOptional(z.array(z.string())),
@@ -28,6 +29,7 @@ const Kept = z.object({
     zone: z.exactOptional(z.string()),
     title: z.string(),
     notes: z.string(),
+    isPrivate: z.exactOptional(z.boolean()),
     slot: z.object({
       room: z.string(),
       date: z.string(),

@@ -125,7 +125,9 @@ function useOpenForm({ session, clock }: Options) {
 function draftOf(booking: Booking): Draft {
   const { id, zone, title, notes, room, start, end } = booking;
   const booked = { bookingId: id, ...(zone === undefined ? {} : { zone }), title, notes };
-  return { ...booked, slot: { room, start, end }, wishes: [], invited: guestsOf(booking) };
+  const privacy = booking.isPrivate && { isPrivate: true };
+  const slot = { room, start, end };
+  return { ...booked, ...privacy, slot, wishes: [], invited: guestsOf(booking) };
 }
 
 export function useBookingDialog(options: Options): BookingDialogState {
@@ -142,7 +144,7 @@ export function useBookingDialog(options: Options): BookingDialogState {
     if (found !== undefined) openDraft(draftOf(found));
   };
   const openRetry = ({ id, notice }: ListedNotice): void => {
-    const { bookingId, title, notes, again, text, busy = [] } = notice;
+    const { bookingId, title, notes, isPrivate, again, text, busy = [] } = notice;
     const wanted = notice.wanted && inRoom(options, notice.wanted);
     if (wanted === undefined) return;
     const standing = bookingId === undefined ? undefined : session.booking(bookingId)?.booking;
@@ -152,7 +154,7 @@ export function useBookingDialog(options: Options): BookingDialogState {
     const isSame = standing !== undefined && again === 'move';
     const invited = isSame ? there : [...new Set([...there, ...(notice.invited ?? [])])];
     const [slot = wanted, ...wishes] = nextFree(options, { wanted, standing, invited, busy });
-    const proposed = { title, notes, slot, wishes, invited };
+    const proposed = { title, notes, ...(isPrivate && { isPrivate }), slot, wishes, invited };
     const draft: Draft = {
       ...(standing === undefined ? proposed : draftOf(standing)),
       settles: id,

@@ -12,6 +12,7 @@ import { cancellingOf } from '../booking/cancelling.js';
 import { ExtendDialog } from '../booking/ExtendDialog.js';
 import { goToBooking } from '../basics/focus.js';
 import { participants, type Draft } from '../booking/form.js';
+import { HandOverDialog } from '../booking/HandOverDialog.js';
 import { FeedsDialog } from './FeedsDialog.js';
 import { ImportDialog } from './ImportDialog.js';
 import { KeysDialog } from './KeysDialog.js';
@@ -19,6 +20,7 @@ import { LeaveDialog } from './LeaveDialog.js';
 import { MembersDialog } from './MembersDialog.js';
 import { NearbyDialog } from '../nearby/NearbyDialog.js';
 import { stillBookedText } from '../../session/notices.js';
+import { keepsWords } from '../../session/private-words.js';
 import { provenanceOf } from '../booking/provenance.js';
 import { RoomDialog } from './RoomDialog.js';
 import { SearchDialog } from './SearchDialog.js';
@@ -35,7 +37,7 @@ import { quoted } from '../../quote.js';
 export type Panel =
   | 'import' | 'room' | 'search' | 'keys' | 'leave' | 'nearby' | 'members' | 'feeds'
   | { readonly roomId: string } | { readonly scanned: string } | { readonly extendFrom: string }
-  | DetailsPanel | undefined;
+  | { readonly handOver: string } | DetailsPanel | undefined;
 
 interface DetailsPanel {
   readonly bookingId: string;
@@ -106,6 +108,7 @@ function Booking({ session, dialog, board, now, act, offer, openAgenda }: Screen
         if (standing !== undefined) goToBooking(id);
       }}
       agenda={agenda}
+      keepsWords={keepsWords(session)}
       onAgenda={(id) => {
         close();
         openAgenda(id);
@@ -140,6 +143,7 @@ function Details(props: ScreenDialogsProps & DetailsPanel) {
       onEdit={dialog.openExisting}
       onAgenda={openAgenda}
       onExtend={(extendFrom) => open({ extendFrom })}
+      onHandOver={(handOver) => open({ handOver })}
       onShow={(other) => open({ bookingId: other })}
       onClose={() => open(undefined)}
     />
@@ -151,6 +155,13 @@ function Extend(props: ScreenDialogsProps & { readonly extendFrom: string }) {
   const booking = useBooking(session, extendFrom);
   const close = (): void => open(undefined);
   return booking && <ExtendDialog {...{ session, booking, now, act }} onClose={close} />;
+}
+
+function HandOver(props: ScreenDialogsProps & { readonly handOver: string }) {
+  const { session, act, open, handOver } = props;
+  const booking = useBooking(session, handOver);
+  const close = (): void => open(undefined);
+  return booking && <HandOverDialog {...{ session, booking, act }} onClose={close} />;
 }
 
 function Search({ session, board, now, open }: ScreenDialogsProps) {
@@ -245,6 +256,7 @@ export function ScreenDialogs(props: ScreenDialogsProps) {
       <Booking {...props} />
       {typeof panel === 'object' && 'bookingId' in panel && <Details {...props} {...panel} />}
       {typeof panel === 'object' && 'extendFrom' in panel && <Extend {...props} {...panel} />}
+      {typeof panel === 'object' && 'handOver' in panel && <HandOver {...props} {...panel} />}
       {panel === 'members' && <MembersDialog session={session} onClose={() => open(undefined)} />}
       {panel === 'feeds' && <FeedsDialog session={session} onClose={() => open(undefined)} />}
       {panel === 'search' && <Search {...props} />}

@@ -8,7 +8,8 @@ import { useMemo, useState } from 'react';
 import { rowOfAgenda } from '../../agenda-id.js';
 import { namerOf } from '../../namesakes.js';
 import { isAdmin } from '../../rights.js';
-import type { Booking, Engagement, Person, Room } from '../../shapes.js';
+import { PRIVATE_TITLE } from '../../shapes.js';
+import type { Booking, Engagement, Person, PrivateWords, Room } from '../../shapes.js';
 import { gathered, type ListedNotice } from './gathered.js';
 import { withLostWork } from './lost-work.js';
 import {
@@ -16,6 +17,7 @@ import {
   type Names,
 } from '../../session/notices.js';
 import { mishapNotice, mishapsOf } from '../../session/passages.js';
+import { withWords } from '../../session/private-words.js';
 import type { ListedMeeting } from './MyMeetings.js';
 import type { SyncState, WaitingItem } from './SyncStatus.js';
 import { useClock } from '../basics/useClock.js';
@@ -54,9 +56,19 @@ export const useKnownAs = ({ team, me }: Session): string | undefined =>
 export const useAgenda = ({ team }: Session, id: string | undefined): string =>
   useLive(team, (tx) => (id === undefined ? '' : agendaOf(tx, id)), [id]);
 
+/** The words of the user's private bookings, by the id of the booking. */
+export function usePrivateWords({ own }: Session): ReadonlyMap<string, PrivateWords> {
+  const rows = useLive(own, (tx) => tx.privateWords.all(), []);
+  return useMemo(() => new Map(rows.map((words) => [words.id, words])), [rows]);
+}
+
 /** Undefined if there is no such booking, or if it was cancelled. */
-export const useBooking = ({ team }: Session, id: string | undefined): Booking | undefined =>
-  useLive(team, (tx) => (id === undefined ? undefined : tx.booking.get(id)), [id]);
+export function useBooking(session: Session, id: string | undefined): Booking | undefined {
+  const booking =
+    useLive(session.team, (tx) => (id === undefined ? undefined : tx.booking.get(id)), [id]);
+  const words = usePrivateWords(session);
+  return useMemo(() => booking && withWords(booking, words.get(booking.id)), [booking, words]);
+}
 
 export interface Span {
   readonly from: number;
@@ -65,8 +77,12 @@ export interface Span {
 }
 
 /** Bookings that overlap the time from `from` up to `to`. */
-export const useBookings = ({ team }: Session, { from, to, view }: Span): readonly Booking[] =>
-  useLive(team, (tx) => bookingsWithin(tx, from, to), [from, to], { view });
+export function useBookings(session: Session, { from, to, view }: Span): readonly Booking[] {
+  const bookings =
+    useLive(session.team, (tx) => bookingsWithin(tx, from, to), [from, to], { view });
+  const words = usePrivateWords(session);
+  return useMemo(() => bookings.map((one) => withWords(one, words.get(one.id))), [bookings, words]);
+}
 
 /** The user's meetings in all teams, and their bookings without guests in this one, in order. */
 function useEngagements({ team, own, me }: Session, span: Span): readonly Engagement[] {
@@ -90,12 +106,14 @@ export function useMeetings(
     return meetings.map(({ id, by }) =>
       (tx.booking.get(id)?.people ?? [by]).filter((one) => one !== me).map(nameOf));
   }, [meetings, me]);
+  const words = usePrivateWords(session);
   return useMemo(() => meetings.map((meeting, index) => {
     const { id, start, end } = meeting;
+    const { title } = (meeting.title === PRIVATE_TITLE && words.get(id)) || meeting;
     const isSame = (one: Engagement): boolean =>
       one.id === id && one.start === start && one.end === end;
-    return { ...meeting, isWaiting: !confirmed.some(isSame), others: others[index] ?? [] };
-  }), [meetings, confirmed, others]);
+    return { ...meeting, title, isWaiting: !confirmed.some(isSame), others: others[index] ?? [] };
+  }), [meetings, confirmed, others, words]);
 }
 
 /**
@@ -120,7 +138,7 @@ export function useNotices({ team, own, me, decider }: Session): readonly Listed
     mishaps.map(({ agendaId }) => rowOfAgenda(tx.booking, agendaId)), [mishaps]);
   const clock = useClock();
   return useMemo(() => {
-    const names = namesOf({ team, me, decider }, clock);
+    const names = namesOf({ team, own, me, decider }, clock);
     const all = [
       ...news.map((each) => ({ id: newsId(each), notice: newsNotice(each, names) })),
       ...invited.map((each) => ({ id: invitedId(each), notice: invitedNotice(each, names) })),
@@ -132,7 +150,8 @@ export function useNotices({ team, own, me, decider }: Session): readonly Listed
     const lostIds = conflicts.filter(({ outcome }) => outcome.kind === 'rolled-back').map(noticeId);
     return gathered(withLostWork(all, lostIds), names);
   }, [
-    team, me, decider, conflicts, missed, cancelled, moved, invited, news, meetings, written, clock,
+    team, own, me, decider, conflicts, missed, cancelled, moved, invited, news, meetings, written,
+    clock,
   ]);
 }
 

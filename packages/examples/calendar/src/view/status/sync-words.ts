@@ -131,6 +131,11 @@ export function waitingText(
       return `Change ${title}`;
     case 'writeAgenda':
       return `Edit the agenda of ${title}`;
+    case 'keepPrivateWords':
+    case 'editPrivateWords':
+      return 'Save the words of a private booking';
+    case 'handOver':
+      return `Hand over ${title}`;
     case 'invite':
       return `Invite people to ${title}`;
     case 'uninvite':
