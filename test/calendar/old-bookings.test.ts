@@ -68,6 +68,26 @@ describe('KEEP_MONTHS', () => {
     expect(office.warnings).toEqual([]);
   });
 
+  it('deletes the private words and the news of a handover only together with their booking', async () => {
+    const { office, ann } = await openOffice();
+    const ben = await office.arrive('ben');
+    vi.useFakeTimers({ toFake: ['Date'], now: today - 400 * DAY_MS, shouldAdvanceTime: true });
+    onTestFinished(() => void vi.useRealTimers());
+    ben.book({ ...bookingOf(ben, 'old', 399), isPrivate: true });
+    ben.book({ ...bookingOf(ben, 'coming', -7), isPrivate: true });
+    vi.useRealTimers();
+    ann.book(bookingOf(ann, 'given', 398));
+    ann.handOver('given', ben.me, false);
+    await settle(ben, ann);
+    const idsOfBen = () => ben.own.query((tx) =>
+      [...tx.privateWords.all().map(({ id }) => id), ...tx.handOver.all().map(({ bookingId }) => bookingId)]);
+    await expect.poll(idsOfBen, PATIENCE).toEqual(['coming', 'old', 'given']);
+
+    await office.restart({ KEEP_MONTHS: '12' });
+    await expect.poll(idsOfBen, PATIENCE).toEqual(['coming']);
+    expect(office.warnings).toEqual([]);
+  });
+
   it('deletes an agenda that is too long for one transaction', async () => {
     const { office, ann } = await openOffice();
     const id = '/'.repeat(200);

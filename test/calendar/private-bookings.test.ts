@@ -69,7 +69,7 @@ async function newOffice() {
   for (const room of STARTER_ROOMS) ann.addRoom(room);
   await settle(ann, ben, cleo);
 
-  /** Peers get the arguments of Ben's updates in the team's calendar, even of those that are refused. */
+  /** Peers get the arguments of Ben's updates in the team's calendar, even of refused ones. */
   const sent = new Set<string>();
   const record = (): void => ben.team.pending().forEach(({ args }) => sent.add(JSON.stringify(args)));
   ben.team.subscribe(record);

@@ -5,8 +5,9 @@
  */
 import { bookingPages } from './booking-pages.js';
 import { namerOf } from './namesakes.js';
+import { withWords } from './session/private-words.js';
 import { agendaOf, type Team } from './session/reading.js';
-import { LENGTH_MAX_MS, type Booking, type Room } from './shapes.js';
+import { LENGTH_MAX_MS, type Booking, type PrivateWords, type Room } from './shapes.js';
 
 export interface Found {
   readonly booking: Booking;
@@ -17,6 +18,8 @@ export interface Found {
 export interface SearchOptions {
   readonly now: number;
   readonly max: number;
+  /** The words of the user's private bookings, by the id of the booking. */
+  readonly privateWords?: ReadonlyMap<string, PrivateWords>;
 }
 
 export interface SearchResult {
@@ -41,7 +44,7 @@ const byNearness = (now: number) => (a: Booking, b: Booking): number => {
 
 /** Yields what it has found so far after each step, and returns the whole result. */
 export function* searchBookings(
-  team: Pick<Team, 'query'>, query: string, { now, max }: SearchOptions,
+  team: Pick<Team, 'query'>, query: string, { now, max, privateWords }: SearchOptions,
 ): Generator<SearchResult, SearchResult> {
   const words = plain(query).split(/\s+/).filter((word) => word !== '');
   if (words.length === 0) return NOTHING_FOUND;
@@ -65,7 +68,8 @@ export function* searchBookings(
       // Leave out bookings whose room was removed, because no view can show them.
       const room = rooms.get(booking.room);
       if (room === undefined || matched.has(booking.id)) return [];
-      return { booking, room, byName: nameOf(booking.by) };
+      const shown = withWords(booking, privateWords?.get(booking.id));
+      return { booking: shown, room, byName: nameOf(booking.by) };
     }).filter(matches);
     for (const { booking } of added) matched.add(booking.id);
     const found = [...result.found, ...added]

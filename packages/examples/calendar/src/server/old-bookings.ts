@@ -81,9 +81,19 @@ const personalRows: Batch = (tx, limit) => {
   const begunBefore = tx.engagement.index('byStart').before([limit]);
   const meetings = firstOf(begunBefore, ({ end }) => end < limit);
   const news = firstOf(tx.news.scan(), ({ slot }) => slot.end < limit);
+  const handOvers = firstOf(tx.handOver.scan(), ({ slot }) => slot.end < limit);
+  for (const { id } of handOvers) tx.handOver.delete(id);
   for (const { id } of meetings) tx.engagement.delete(id);
   for (const { id } of news) tx.news.delete(id);
-  return meetings.length + news.length > 0;
+  return meetings.length + news.length + handOvers.length > 0;
+};
+
+/** Deletes the private words with these ids, unless they are recent: their booking may yet come. */
+const privateWords = (ids: readonly string[]): Batch => (tx, limit) => {
+  const unused = new Set(ids);
+  const old = firstOf(tx.privateWords.scan(), (row) => unused.has(row.id) && row.writtenAt < limit);
+  for (const { id } of old) tx.privateWords.delete(id);
+  return old.length > 0;
 };
 
 export async function deleteOldBookings(
@@ -109,7 +119,16 @@ export async function deleteOldBookings(
   }
 
   for (const batch of [bookings, cancelledBookings, formerAgendas]) await repeat(TEAM, batch);
-  for (const { id } of members) await repeat(calendarOf(id), personalRows);
+  // Private words stay while the team's calendar has their booking, or may get it back.
+  const isGone = (id: string): boolean =>
+    !team.query((tx) => tx.booking.has(id) || tx.cancelled.has(id) || tx.formerRevision.has(id));
+  for (const { id } of members) {
+    const own = calendarOf(id);
+    const words = await backend.read([own], (spaces) => spaces.in(own).privateWords.all());
+    const unused = words.map((row) => row.id).filter(isGone);
+    if (unused.length > 0) await repeat(own, privateWords(unused));
+    await repeat(own, personalRows);
+  }
 }
 
 /** Deletes old bookings now and once a day. Returns a function that stops this. */

@@ -6,7 +6,7 @@ import type {
   BlockedBy, Booking, BookSeriesInput, Busy, Cancelled, ChangedSince, Engagement, HandOverNews,
   Moved, News, PrivateWords, Room, Slot, StillBooked,
 } from '../shapes.js';
-import { guestsOf, PEOPLE_MAX } from '../shapes.js';
+import { guestsOf, PEOPLE_MAX, PRIVATE_TITLE } from '../shapes.js';
 import { quoted } from '../quote.js';
 import type { Wanted } from '../slots.js';
 import { plural, type Clock } from '../time/clock.js';
@@ -529,7 +529,8 @@ export function invitedNotice(meeting: Engagement, names: Names): Notice {
 
 /** The notice for news in the user's personal calendar. The meeting may belong to another team. */
 export function newsNotice(news: News | HandOverNews, names: Names): Notice {
-  const { bookingId, seriesId, title, slot } = news;
+  const { bookingId, seriesId, slot } = news;
+  const { title } = (news.title === PRIVATE_TITLE && names.privateWords?.(bookingId)) || news;
   const who = whoText(news.by, names);
   const where = (named: News['slot']): string =>
     `${named.place}, ${names.clock.slotText(named, names.now)}`;

@@ -167,7 +167,7 @@ function HandOver(props: ScreenDialogsProps & { readonly handOver: string }) {
 function Search({ session, board, now, open }: ScreenDialogsProps) {
   return (
     <SearchDialog
-      team={session.team}
+      session={session}
       now={now}
       onClose={() => open(undefined)}
       onGo={(booking) => {

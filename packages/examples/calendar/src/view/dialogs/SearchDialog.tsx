@@ -5,7 +5,7 @@
  */
 import { useEffect, useId, useState, type KeyboardEvent } from 'react';
 import type { Found } from '../../search.js';
-import type { Team } from '../../session/reading.js';
+import type { Session } from '../../session/session.js';
 import type { Booking } from '../../shapes.js';
 import { plural } from '../../time/clock.js';
 import { Dialog } from '../basics/Dialog.js';
@@ -14,7 +14,7 @@ import { useClock } from '../basics/useClock.js';
 import { useSearch, type Searching } from './useSearch.js';
 
 export interface SearchDialogProps {
-  readonly team: Team;
+  readonly session: Session;
   readonly now: number;
   onGo(booking: Booking): void;
   onClose(): void;
@@ -76,9 +76,9 @@ function useChoice(count: number, optionId: (index: number) => string) {
   return { chosen, onKeyDown, reset: () => setAt(0) };
 }
 
-export function SearchDialog({ team, now, onGo, onClose }: SearchDialogProps) {
+export function SearchDialog({ session, now, onGo, onClose }: SearchDialogProps) {
   const [query, setQuery] = useState('');
-  const searching = useSearch(team, query);
+  const searching = useSearch(session, query);
   const { found } = searching;
   const list = useId();
   const optionId = (index: number): string => `${list}-${index}`;

@@ -1,7 +1,8 @@
 /** Runs a search in slices, so that the user can go on typing while it reads years of bookings. */
 import { useEffect, useState } from 'react';
 import { NOTHING_FOUND, searchBookings, type SearchResult } from '../../search.js';
-import type { Team } from '../../session/reading.js';
+import type { Session } from '../../session/session.js';
+import { usePrivateWords } from '../status/hooks.js';
 
 const SHOWN_MAX = 40;
 const SLICE_MS = 25;
@@ -14,7 +15,9 @@ export interface Searching extends SearchResult {
 }
 
 /** When the calendar changes, the search runs again, and its result then replaces the shown one. */
-export function useSearch(team: Team, query: string): Searching {
+export function useSearch(session: Session, query: string): Searching {
+  const { team } = session;
+  const privateWords = usePrivateWords(session);
   const [searching, show] = useState<Searching>({ ...NOTHING_FOUND, isComplete: true });
   useEffect(() => {
     let timer: ReturnType<typeof setTimeout> | undefined;
@@ -22,7 +25,7 @@ export function useSearch(team: Team, query: string): Searching {
 
     function start(showsProgress: boolean): void {
       isOutdated = false;
-      const steps = searchBookings(team, query, { now: Date.now(), max: SHOWN_MAX });
+      const steps = searchBookings(team, query, { now: Date.now(), max: SHOWN_MAX, privateWords });
       const runSlice = (): void => {
         const end = performance.now() + SLICE_MS;
         let step = steps.next();
@@ -48,6 +51,6 @@ export function useSearch(team: Team, query: string): Searching {
       unsubscribe();
       clearTimeout(timer);
     };
-  }, [team, query]);
+  }, [team, query, privateWords]);
   return searching;
 }
