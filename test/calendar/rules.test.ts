@@ -252,7 +252,7 @@ it('a series on the last Friday is extended from its end, with its guests and it
 });
 
 describe('the extension of a series', () => {
-  /** Ben declines these of the five dates. Returns who takes part in a sixth that copies the first. */
+  /** Ben declines some of five dates. Returns the people of a sixth that copies the first. */
   async function peopleAfter(declined: readonly string[], isInvitedAgain = false) {
     const { ann, ben } = await newTeam();
     save(ann, STAND_UP, () => ({ repeat: FIVE_DAYS, invited: [ben.me] }));
@@ -260,9 +260,9 @@ describe('the extension of a series', () => {
     for (const id of declined) ben.uninvite(id, [ben.me]);
     await settle(ben, ann);
     const first = ann.booking('new')?.booking ?? expect.unreachable();
-    const extension = extensionOf(ann, first, { ...FIVE_DAYS, times: '1' }, 'UTC', isInvitedAgain ? [ben.me] : []);
+    const extension = extensionOf(ann, first, { ...FIVE_DAYS, times: '1' }, 'UTC');
     if (typeof extension === 'string') throw new Error(extension);
-    extension.book();
+    extension.book(isInvitedAgain ? [ben.me] : []);
     await settle(ann, ben);
     const { by, people = [by] } = ben.series('new', 0)[5] ?? expect.unreachable();
     return people.map(ann.nameOf);

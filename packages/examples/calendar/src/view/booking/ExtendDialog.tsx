@@ -38,10 +38,11 @@ export function ExtendDialog({ session, booking, now, act, onClose }: ExtendDial
   const people = participants(session.me, guests);
 
   const submit = (): void => {
-    const extension = extensionOf(session, booking, repeat, zone, returning);
+    const extension = extensionOf(session, booking, repeat, zone);
     if (typeof extension === 'string') return setProblem(extension);
     onClose();
-    act(`${quoted(booking.title)} extended by ${plural(extension.count, 'date')}`, extension.book);
+    const words = `${quoted(booking.title)} extended by ${plural(extension.count, 'date')}`;
+    act(words, () => extension.book(returning));
   };
   return (
     <Dialog title={`Extend ${quoted(booking.title)}`} testId="extend-dialog" onClose={onClose} onSubmit={submit}>

@@ -38,11 +38,15 @@ export function guestsOfSeries(
     .slice(0, PEOPLE_MAX - 1);
 }
 
+interface Extension {
+  readonly count: number;
+  book(returning?: readonly string[]): Outlook;
+}
+
 /** `zone` is that of the series. Returns a sentence if there is a problem. */
 export function extensionOf(
   session: Session, model: Booking, repeat: Repeat | undefined, zone: string,
-  returning: readonly string[] = [],
-): string | { readonly count: number; book(): Outlook } {
+): string | Extension {
   if (repeat === undefined) return 'Choose how the series repeats.';
   const { by, title, notes, isPrivate, room, seriesId = model.id } = model;
   const after = endOfSeries(session, model);
@@ -54,6 +58,9 @@ export function extensionOf(
   const privacy = isPrivate && { isPrivate };
   const common = { by, title, zone, seriesId, repeats: repeat.every, ...privacy };
   const bookings = dates.map((slot) => ({ ...common, ...slot, id: newId() }));
-  const guests = guestsOfSeries(session, model, returning);
-  return { count: dates.length, book: () => bookDates(session, { notes, bookings }, guests) };
+  return {
+    count: dates.length,
+    book: (returning = []) =>
+      bookDates(session, { notes, bookings }, guestsOfSeries(session, model, returning)),
+  };
 }

@@ -28,7 +28,7 @@ export function Differences({ differing, rooms, me, now, nameOf }: DifferencesPr
     ? 'It was changed in this calendar, or by a newer file.'
     : `It belongs to ${nameOf(by)}, who can change it or hand it over to you.`);
   return (
-    <details className="problems" open data-testid="import-differing">
+    <details className="problems is-unnumbered" open data-testid="import-differing">
       <summary>
         {plural(count, 'booking')} {count === 1 ? 'differs' : 'differ'} from the file
       </summary>
