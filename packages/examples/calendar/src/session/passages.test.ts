@@ -1,7 +1,7 @@
 import { openText } from '@oxbow/sdk/text';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { agendaIdOf } from '../agenda-id.js';
-import { searchBookings } from '../search.js';
+import { searchBookings } from './search.js';
 import { AGENDA_KEPT_MS } from '../shapes.js';
 import { bookingAt, clock, settle, useTeams } from '../testing/team.js';
 import { mishapNotice, mishapsOf } from './passages.js';

@@ -4,7 +4,7 @@
  * combobox pattern).
  */
 import { useEffect, useId, useState, type KeyboardEvent } from 'react';
-import type { Found } from '../../search.js';
+import type { Found } from '../../session/search.js';
 import type { Session } from '../../session/session.js';
 import type { Booking } from '../../shapes.js';
 import { plural } from '../../time/clock.js';

@@ -1,6 +1,6 @@
 /** Runs a search in slices, so that the user can go on typing while it reads years of bookings. */
 import { useEffect, useState } from 'react';
-import { NOTHING_FOUND, searchBookings, type SearchResult } from '../../search.js';
+import { NOTHING_FOUND, searchBookings, type SearchResult } from '../../session/search.js';
 import type { Session } from '../../session/session.js';
 import { usePrivateWords } from '../status/hooks.js';
 

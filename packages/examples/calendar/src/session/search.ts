@@ -3,11 +3,11 @@
  * of the words and their accents do not matter. Future bookings come first. A calendar can have
  * years of bookings, so the search goes in steps, and begins with those that it would list first.
  */
-import { bookingPages } from './booking-pages.js';
-import { namerOf } from './namesakes.js';
-import { withWords } from './session/private-words.js';
-import { agendaOf, type Team } from './session/reading.js';
-import { LENGTH_MAX_MS, type Booking, type PrivateWords, type Room } from './shapes.js';
+import { bookingPages } from '../booking-pages.js';
+import { namerOf } from '../namesakes.js';
+import { withWords } from './private-words.js';
+import { agendaOf, type Team } from './reading.js';
+import { LENGTH_MAX_MS, type Booking, type PrivateWords, type Room } from '../shapes.js';
 
 export interface Found {
   readonly booking: Booking;

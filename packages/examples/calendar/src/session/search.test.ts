@@ -1,9 +1,9 @@
 import { memory, openReplica } from '@oxbow/sdk/node';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { calendar } from './app.js';
+import { calendar } from '../app.js';
 import { searchBookings, type SearchResult } from './search.js';
-import type { Team } from './session/reading.js';
-import type { Booking } from './shapes.js';
+import type { Team } from './reading.js';
+import type { Booking } from '../shapes.js';
 
 const HOUR = 3_600_000;
 const now = Date.UTC(2026, 5, 1, 12);
