@@ -6,7 +6,7 @@
  * The last programs of a run may be liars (liar.ts), and the one before them a newcomer that does
  * not reach a server until the faults end.
  */
-import type { ReplicaId, SpaceId } from '@oxbow/sdk/protocol';
+import { limits, type ReplicaId, type SpaceId } from '@oxbow/sdk/protocol';
 import { Keeping } from '../../../packages/sdk/src/features/peers/machine/keep/keeping.js';
 import { PeerMachine } from '../../../packages/sdk/src/features/peers/machine/peer-machine.js';
 import type { PeerOutputs } from '../../../packages/sdk/src/features/peers/machine/outputs.js';
@@ -29,7 +29,7 @@ import { truthOf, type Setting } from '../setting.js';
 import type { Random } from '../world/random.js';
 import { deviceNamed, userOf } from '../world/network.js';
 import type { Turmoil } from '../world/turmoil.js';
-import type { Process } from '../world/world.js';
+import { EPOCH_MS, type Process } from '../world/world.js';
 import type { app } from './app.js';
 import { Liar } from './liar.js';
 import { spaceId, type OpenSpace } from './open-space.js';
@@ -364,6 +364,8 @@ export class Nearby {
     const { peers, host } = this.#neighbours.get(name) ?? {};
     const replica = replicas.get(space);
     if (peers === undefined || replica === undefined || this.#liars.has(name)) return false;
+    // By a copy's clock all certificates have ended, even after it has lost its store.
+    if (process.clock.now() > EPOCH_MS + this.#setting.world.now + limits.clockErrorMs) return false;
     const isCopy = [...this.#keys].some(([other, keys]) => other !== name && keys.has(replica.profile));
     // Others may have built on updates under a former id, which their author no longer takes.
     const hasOneId = replica.lost === undefined && replica.head.former === undefined
