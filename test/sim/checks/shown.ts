@@ -5,6 +5,7 @@
  */
 import { isRecoveringHistory, updateKey, type CommitEntry, type Effect, type Update } from '@oxbow/sdk/protocol';
 import type { Receipt } from '../../../packages/sdk/src/replica/log/receipt.js';
+import type { ReplicaMachine } from '../../../packages/sdk/src/replica/machine.js';
 import type { ConflictRecord } from '../../../packages/sdk/src/replica/outcomes/conflict.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
 import { canonical, Violation } from './checkers.js';
@@ -97,9 +98,7 @@ export class ShownChecks {
 
   /** Call it whenever the device may show something new. */
   look({ device, space, replica, commits }: Screen): void {
-    // When a right ends, the device must forget the space, unless the app lets it keep its updates.
-    const { isDropped, runner: { app } } = replica.insides.state;
-    if (isDropped && !app.access?.keepOwnUpdatesDays) this.forgot(device, space);
+    this.#noteDropped(device, space, replica);
     this.#hasRecovered ||= isRecoveringHistory(replica.insides.state.history);
     const before = this.#looked.get(replica);
     const [csn, conflicts] = [replica.csn, replica.conflicts()];
@@ -131,6 +130,17 @@ export class ShownChecks {
       const revokes = [...made.confirmed.values()].filter((one) => (tellsOfLoss || !commits.includes(one)) && !isAbout(record, one));
       made.conflicts.set(key, { record, commits, revokes });
     }
+  }
+
+  /** A right may also end in a space that the replica has opened without the app. */
+  watchRights(device: string, machine: ReplicaMachine): void {
+    machine.extend('observer', { onRowsDropped: ({ space, replica }) => this.#noteDropped(device, space, replica) });
+  }
+
+  /** When a right ends, the device forgets the space, unless the app lets it keep its updates. */
+  #noteDropped(device: string, space: string, replica: Screen['replica']): void {
+    const { isDropped, runner: { app } } = replica.insides.state;
+    if (isDropped && !app.access?.keepOwnUpdatesDays) this.forgot(device, space);
   }
 
   /** The device has reported `recovery-unverified`. */
