@@ -1,7 +1,8 @@
 /**
  * An ordinary morning in the field. People have closed the app one after the other while the server
  * was there. They start it again without one, and work in all spaces, also in those that they have
- * never opened. Nobody lies and no disk fails, so no reason excuses a peer that gets nothing.
+ * never opened. Nobody lies and no disk fails, so a peer may only get nothing if the server went
+ * away before it had given a device its certificates and signatures.
  */
 import type { Nearby } from './clients/nearby.js';
 import type { SimProgram } from './clients/program.js';

@@ -156,6 +156,14 @@ export const MORNING_BUGS: readonly PlantedBug[] = inScene({ ...MORNING, faults:
     put: '',
   },
   {
+    name: 'signatures-unasked',
+    what: 'a device that has downloaded rows does not ask for the signatures of the last commits',
+    breaks: 'peers sync after they were closed while online',
+    file: 'packages/sdk/src/features/peers/machine/server-links.ts',
+    find: "if (isNew) this.say(link, { kind: 'unsigned', space, ...lacking });",
+    put: '',
+  },
+  {
     name: 'patterns-unsaved',
     what: 'a device that starts during an outage cannot prove its right to a new space',
     breaks: 'peers sync after they were closed while online',

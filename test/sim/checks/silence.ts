@@ -1,5 +1,5 @@
 /** Checks that connected peers either exchange a space, or tell their apps why they do not. */
-import { updateKey } from '@oxbow/sdk/protocol';
+import { decodePeerMessage, updateKey } from '@oxbow/sdk/protocol';
 import type { PeerMachine } from '../../../packages/sdk/src/features/peers/machine/peer-machine.js';
 import type { ExtendedHost } from '../../../packages/sdk/src/host/host-config.js';
 import type { OpenSpace } from '../../../packages/sdk/src/replica/space/open-space.js';
@@ -13,10 +13,31 @@ interface Peer {
 }
 
 /**
- * Call it when two honest peers have long been connected without a server, and nobody writes.
- * `isOrdinary`: nothing has happened that could be a reason.
+ * A device that has downloaded rows asks for the signatures of the last commits. If its server goes
+ * away before it answers, the device has no commits to pass on.
  */
-export function checkSilenceExplained(giver: Peer, taker: Peer, isOrdinary: boolean): void {
+export class SignatureRequests {
+  /** By device and space. */
+  readonly #unanswered = new Set<string>();
+
+  isUnanswered(device: string, space: string): boolean {
+    return this.#unanswered.has(`${device} ${space}`);
+  }
+
+  /** Call it for each frame that the device sends to a server, or gets from one. */
+  note(device: string, frame: string): void {
+    if (!/^\{"kind":"(unsigned|signatures)"/.test(frame)) return;
+    const message = decodePeerMessage(frame);
+    if (message.kind === 'unsigned') this.#unanswered.add(`${device} ${message.space}`);
+    if (message.kind === 'signatures') this.#unanswered.delete(`${device} ${message.space}`);
+  }
+}
+
+/**
+ * Call it when two honest peers have long been connected without a server, and nobody writes.
+ * `isOrdinary`: nothing but an unanswered request for signatures could be a reason.
+ */
+export function checkSilenceExplained(giver: Peer, taker: Peer, isOrdinary: boolean, requests: SignatureRequests): void {
   const entry = taker.peers.list.find(({ replica }) => replica === giver.host.machine.replica);
   if (entry === undefined) return;
   for (const [space, wanted] of taker.host.machine.spaces) {
@@ -26,6 +47,7 @@ export function checkSilenceExplained(giver: Peer, taker: Peer, isOrdinary: bool
     const why = entry.whyBySpace?.[space];
     const what = `${taker.process.name} lacks ${lacking} of ${giver.process.name} in ${space}`;
     if (why === undefined) throw new Violation('peers that do not exchange a space say why', what);
+    if (why === 'too-far-behind' && requests.isUnanswered(giver.process.name, space)) continue;
     if (isOrdinary) throw new Violation('peers sync after they were closed while online', `${what}: ${why}`);
   }
 }

@@ -7,6 +7,7 @@
  * not reach a server until the faults end.
  */
 import { limits, type ReplicaId, type SpaceId } from '@oxbow/sdk/protocol';
+import type { Transport } from '../../../packages/sdk/src/drivers/transport/transport.js';
 import { Keeping } from '../../../packages/sdk/src/features/peers/machine/keep/keeping.js';
 import { PeerMachine } from '../../../packages/sdk/src/features/peers/machine/peer-machine.js';
 import type { PeerOutputs } from '../../../packages/sdk/src/features/peers/machine/outputs.js';
@@ -22,12 +23,12 @@ import type { Truth } from '../checks/checkers.js';
 import { checkHealing } from '../checks/healing.js';
 import { checkCarrierGoesOn, checkSameRows, checkWordsCountNothing, MeshChecks, namesRetiredReplica } from '../checks/mesh.js';
 import type { Pair } from '../checks/service.js';
-import { checkSilenceExplained } from '../checks/silence.js';
+import { checkSilenceExplained, SignatureRequests } from '../checks/silence.js';
 import { SnapshotChecks } from '../checks/snapshot.js';
 import { isSignedOnce, type Mesh } from '../mesh.js';
 import { truthOf, type Setting } from '../setting.js';
 import type { Random } from '../world/random.js';
-import { deviceNamed, userOf } from '../world/network.js';
+import { deviceNamed, tapped, userOf } from '../world/network.js';
 import type { Turmoil } from '../world/turmoil.js';
 import { EPOCH_MS, type Process } from '../world/world.js';
 import type { app } from './app.js';
@@ -61,6 +62,7 @@ export class Nearby {
   readonly #mesh: Mesh;
   readonly #random: Random;
   readonly #checks: MeshChecks;
+  readonly #signatureRequests = new SignatureRequests();
   /** The keys of each program, by replica id. They outlast its crashes. */
   readonly #keys = new Map<string, Map<ReplicaId, SigningKey>>();
   readonly #neighbours = new Map<string, Neighbour>();
@@ -157,6 +159,14 @@ export class Nearby {
   /** The copy of a program has the same keys. */
   copied(original: string, copy: string): void {
     this.#keys.set(copy, new Map(this.#keysOf(original)));
+  }
+
+  /** Returns the transport to the servers that this program must use. */
+  watch(name: string, transport: Transport): Transport {
+    if (this.#mesh.isMorning !== true) return transport;
+    return tapped(transport, (frame) => {
+      this.#signatureRequests.note(name, frame);
+    });
   }
 
   /** Called when the program has started. */
@@ -324,7 +334,7 @@ export class Nearby {
       for (const giver of honest.filter((one) => linked.includes(one))) {
         // A server that keeps crashing may never have been there for one of them.
         const haveMetServer = [giver, taker].every(({ process }) => this.#onceCertified.has(process.name));
-        checkSilenceExplained(giver, taker, this.#mesh.isMorning === true && haveMetServer);
+        checkSilenceExplained(giver, taker, this.#mesh.isMorning === true && haveMetServer, this.#signatureRequests);
       }
     }
   }

@@ -178,10 +178,11 @@ export class SimProgram implements Viewer, Customer {
     const ids = random.fork(`ids-${world.now}`);
     const inGroup = serverless()?.configFor(this.process, this.version);
     const app = inGroup?.app ?? appOf(swarm, this.version);
+    const transport = network.transport(this.process, addresses);
     const host = new ReplicaHost({
       app,
       storage: this.#disk,
-      transports: inGroup?.transports ?? [network.transport(this.process, addresses)],
+      transports: inGroup?.transports ?? [nearby?.watch(this.name, transport) ?? transport],
       clock: this.process.clock,
       entropy: { id: () => nearby?.newId(this.process) ?? ids.uuid(), seed: () => ids.uint32() },
       user: nearby && userOf(this.process),

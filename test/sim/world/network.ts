@@ -202,6 +202,27 @@ export class Network {
   }
 }
 
+/** Returns a transport that shows each frame to `onFrame` as its client sends or receives it. */
+export function tapped(transport: Transport, onFrame: (frame: string) => void): Transport {
+  return {
+    ...transport,
+    connect: (events, address) => transport.connect({
+      opened: (link) => events.opened({
+        ...link,
+        send: (frame) => {
+          onFrame(frame);
+          link.send(frame);
+        },
+      }),
+      received: (frame) => {
+        onFrame(frame);
+        events.received(frame);
+      },
+      closed: (reason) => events.closed(reason),
+    }, address),
+  };
+}
+
 interface Listening {
   readonly process: Process;
   readonly acceptor: Acceptor;
