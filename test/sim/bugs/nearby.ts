@@ -172,6 +172,14 @@ export const MORNING_BUGS: readonly PlantedBug[] = inScene({ ...MORNING, faults:
     put: '',
   },
   {
+    name: 'carried-given-back-at-once',
+    what: 'the server gives a carried update back although its predecessor is a moment away',
+    breaks: 'the server takes the valid updates that a peer brings',
+    file: 'packages/server/src/space/shown/awaited-peers.ts',
+    find: 'return elapsedMs < sinceMs + CARRIED_MS;',
+    put: 'return false;',
+  },
+  {
     name: 'commits-withheld-silently',
     what: 'a peer does not send its commits, and names no reason',
     breaks: 'peers that do not exchange a space say why',

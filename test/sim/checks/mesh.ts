@@ -1,5 +1,5 @@
 /** Checks the guarantees for programs that sync with each other, without a server. */
-import { byReplica, updateKey, type ReplicaId, type UpdateId } from '@oxbow/sdk/protocol';
+import { byReplica, decodePeerMessage, updateKey, type ReplicaId, type UpdateId } from '@oxbow/sdk/protocol';
 import type { Receipt } from '../../../packages/sdk/src/replica/log/receipt.js';
 import type { ReplicaMachine } from '../../../packages/sdk/src/replica/machine.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
@@ -19,6 +19,9 @@ interface Written {
   readonly seen: readonly string[];
 }
 
+/** The server waits ten seconds for a carried update's predecessor, but its clock may be fast. */
+const CARRIED_WAIT_MS = 9_000;
+
 export class MeshChecks {
   readonly #setting: Setting;
   readonly #mesh: Mesh;
@@ -27,6 +30,8 @@ export class MeshChecks {
   readonly #written = new Map<unknown, Written>();
   /** Programs that have passed on the news of a revocation since they were started. */
   readonly #warned = new Set<string>();
+  /** When each signature was first sent to a server. */
+  readonly #broughtAt = new Map<string, number>();
 
   constructor(setting: Setting, mesh: Mesh) {
     this.#setting = setting;
@@ -55,6 +60,24 @@ export class MeshChecks {
     const isData = /^\{"kind":"(signed-|rival|marker|note)/.test(frame);
     if (isData && (!to.isCertified || (to.user === revoked && this.#warned.has(name)))) {
       throw new Violation('nothing leaves towards a replica without the right', `from ${name} to ${to.user}`);
+    }
+  }
+
+  /**
+   * Call it for each frame between a program and a server, if all updates are valid. The server may
+   * then give one back only after it has waited, because a fault may keep its author away.
+   */
+  checkGivenBack(name: string, frame: string): void {
+    if (!/^\{"kind":"(signed-updates|refused)"/.test(frame)) return;
+    const message = decodePeerMessage(frame);
+    const { now } = this.#setting.world;
+    if (message.kind === 'signed-updates') {
+      for (const { signature } of message.updates) {
+        if (signature !== undefined && !this.#broughtAt.has(signature)) this.#broughtAt.set(signature, now);
+      }
+    } else if (message.kind === 'refused') {
+      const isEarly = message.signatures.some((one) => now < (this.#broughtAt.get(one) ?? now) + CARRIED_WAIT_MS);
+      if (isEarly) throw new Violation('the server takes the valid updates that a peer brings', `${name} in ${message.space}`);
     }
   }
 

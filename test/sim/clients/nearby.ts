@@ -166,6 +166,7 @@ export class Nearby {
     if (this.#mesh.isMorning !== true) return transport;
     return tapped(transport, (frame) => {
       this.#signatureRequests.note(name, frame);
+      this.#checks.checkGivenBack(name, frame);
     });
   }
 

@@ -204,9 +204,6 @@ export class SimProgram implements Viewer, Customer {
         // Throw it, so that the run fails.
         if (error.code === 'invariant' || error.cause instanceof Violation) throw error;
         world.trace(`${this.name} reports ${error.code}`);
-        if (error.code === 'carried-refused' && swarm.mesh?.isMorning) {
-          throw new Violation('the server takes the valid updates that a peer brings', error.message);
-        }
         serverless()?.reported(this.process, error);
         if (error.code === 'recovery-unverified') this.#parts.setting.shown.unverified(deviceNamed(this.name), error.message.split("'")[1] ?? '');
         if (error.code === 'updates-rolled-back') {
