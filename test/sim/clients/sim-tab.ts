@@ -128,8 +128,6 @@ export class SimTab implements Viewer, Customer {
    */
   readonly #receipts = new Map<Receipt, { readonly space: string; first: UpdateId }>();
   readonly #written = new Set<Receipt>();
-  /** Receipts of other tabs' unsaved updates, which this page dropped when it came back. */
-  readonly #leftToAuthors = new Set<Receipt>();
   readonly #undoer: Undoer | undefined;
   #across: AcrossView | undefined;
   #isClosing = false;
@@ -270,11 +268,8 @@ export class SimTab implements Viewer, Customer {
     this.#useMembers();
     this.#parts.setting.serverless()?.started(this.process, next);
     // The page also brings the updates of spaces that it has closed.
-    for (const [receipt, of] of this.#receipts) {
-      const held = next.machine.space(spaceId(of.space))?.insides.state.held(receipt.id);
-      of.first = held?.firstId ?? of.first;
-      const isUnsavedOfAnother = receipt.stage === 'local' && !this.#written.has(receipt);
-      if (isUnsavedOfAnother && held === undefined) this.#leftToAuthors.add(receipt);
+    for (const [{ id }, of] of this.#receipts) {
+      of.first = next.machine.space(spaceId(of.space))?.insides.state.held(id)?.firstId ?? of.first;
     }
     for (const space of this.#spaces.values()) {
       const { open } = space;
@@ -477,9 +472,14 @@ export class SimTab implements Viewer, Customer {
       receipt.stage === 'committed' || isLimited(space) || this.#isGoneWithAuthor(receipt, space, first));
   }
 
-  /** An unsaved update ends with its tab, which others can't tell from a page in the cache. */
+  /**
+   * A tab leaves the unsaved updates of other tabs to their authors when it loses the store or
+   * comes back. Such an update ends with its tab, which others can't tell from a page in the
+   * cache.
+   */
   #isGoneWithAuthor(receipt: Receipt, space: string, first: UpdateId): boolean {
-    return receipt.stage === 'local' && this.#leftToAuthors.has(receipt)
+    if (receipt.stage !== 'local' || this.#written.has(receipt)) return false;
+    return this.#host.machine.space(spaceId(space))?.insides.state.held(receipt.id) === undefined
       && !everMadeIn(this.#truthOf(space), this.#parts.profile).has(madeAs(first, receipt));
   }
 
