@@ -39,6 +39,8 @@ export class ProfileDisk {
   readonly #data = new Map<Collection, Map<string, string>>();
   /** Every id that this profile has ever had. A profile gets a new id when its store is new. */
   readonly #ids = new Set<string>();
+  /** Every record of updates that was ever written. */
+  readonly #updatesEver: (readonly [key: string, record: string])[] = [];
   #isThere = false;
   /** The `localStorage` of the site. The browser may delete the store and keep this. */
   readonly #besides = new Map<string, string>();
@@ -148,11 +150,12 @@ export class ProfileDisk {
   }
 
   /** True if the update is stored on this disk. */
-  holds(space: string, { replica, seq }: UpdateId): boolean {
-    const { from, to } = spaceRange(space);
-    const line = `\n{"id":{"replica":"${replica}","seq":${seq}},`;
-    return [...this.#table('updates')].some(([key, record]) =>
-      key >= from && key < to && record.includes(line));
+  holds(space: string, id: UpdateId): boolean {
+    return hasUpdate([...this.#table('updates')], space, id);
+  }
+
+  everHeld(space: string, id: UpdateId): boolean {
+    return hasUpdate(this.#updatesEver, space, id);
   }
 
   records(collection: Collection, space: string): Records {
@@ -285,6 +288,7 @@ export class ProfileDisk {
 
   #put(collection: Collection, key: string, value: string): void {
     this.#table(collection).set(key, value);
+    if (collection === 'updates') this.#updatesEver.push([key, value]);
     if (collection !== 'meta') return;
     const id = /"replica":"([^"]+)"/.exec(value)?.[1];
     if (id !== undefined) this.#ids.add(id);
@@ -295,6 +299,12 @@ export class ProfileDisk {
     if (table === undefined) throw new Error(`no collection ${collection}`);
     return table;
   }
+}
+
+function hasUpdate(records: Records, space: string, { replica, seq }: UpdateId): boolean {
+  const { from, to } = spaceRange(space);
+  const line = `\n{"id":{"replica":"${replica}","seq":${seq}},`;
+  return records.some(([key, record]) => key >= from && key < to && record.includes(line));
 }
 
 const aliveness = (tab: Process) => (): boolean => tab.isAlive;

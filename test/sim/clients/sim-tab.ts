@@ -645,7 +645,18 @@ export class SimTab implements Viewer, Customer {
     const mayBeRenamed = restore !== undefined || store.evicted > 0 || store.deletedEveryMs > 0 || mayBeStuck;
     const isOther = replica.profile !== space.profileId || !isTabOf(space.profileId, replica.replica);
     if (mayBeRenamed || (replica.lost === undefined && !isOther)) return;
+    if (this.#hasSentUnsaved(space)) return;
     throw new Violation('each tab keeps its own id', `${this.name} in ${name}: ${replica.lost ?? 'another id'}`);
+  }
+
+  /**
+   * A leader tab that can't save for long sends its updates unsaved. The next leader tab then finds
+   * commits under the profile's id that the disk lacks, as if the disk had been set back.
+   */
+  #hasSentUnsaved({ open: { name }, profileId }: TabSpace): boolean {
+    const { profile: { disk }, setting: { swarm } } = this.#parts;
+    return swarm.browsers.isPhone === true && this.#truthOf(name).entries.some(({ id }) =>
+      isTabOf(profileId, id.replica) && !disk.everHeld(name, id));
   }
 
   #trace(what: string): void {
