@@ -141,8 +141,11 @@ export class Traveller implements Part {
       tab?.setOnline(isOnline);
       world.run(world.now + (isOnline ? QUIET_MS : LOOK_EVERY_MS));
     }
+    const fetched = this.#tabs.flatMap(({ loaded }) => [...loaded]);
+    // A space may have changed a moment ago, so its new commits may not be on the disk yet.
+    this.#awaitCurrent();
     const after = this.checks.storedHeads();
-    for (const space of this.#tabs.flatMap(({ loaded }) => [...loaded])) {
+    for (const space of fetched) {
       if (!before.has(space) || before.get(space) !== after.get(space)) continue;
       throw new Violation('a reconnect fetches only the spaces that have changed', space);
     }
