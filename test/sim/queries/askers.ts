@@ -40,6 +40,7 @@ const LOOK_EVERY_MS = 500;
 const EXPECTED = ['forbidden', 'query-too-slow'];
 
 const idsOf = (value: unknown): string => canonical((value as Found | undefined)?.ids ?? null);
+const isCopyOf = (original: Device, copy: Device): boolean => copy.name === `${original.name}+copy`;
 
 export class Askers {
   /** How many results were compared with the commits. */
@@ -77,14 +78,26 @@ export class Askers {
   checkAtRest(): void {
     const { world } = this.#setting;
     const deadline = world.now + REST_MS;
+    const hadTheirTurn = new Set<Live>();
     for (;;) {
       this.#follow();
-      const [wrong] = this.#lives.flatMap((live) => this.#mistakesOf(live));
+      const [wrong] = this.#lives.filter((live) => !hadTheirTurn.has(live)).flatMap((live) => {
+        const mistakes = this.#mistakesOf(live);
+        if (mistakes.length === 0 && this.#takesTurns(live)) hadTheirTurn.add(live);
+        return mistakes;
+      });
       if (wrong === undefined) break;
       if (world.now >= deadline) throw new Violation('at rest, each live query is current', wrong);
       world.run(world.now + LOOK_EVERY_MS);
     }
     this.counts['live parts at rest'] += this.#lives.reduce((sum, { query }) => sum + query.get().parts.size, 0);
+  }
+
+  /** Copies with one replica id close each other's links, so they are never both connected. */
+  #takesTurns({ device, host }: Live): boolean {
+    const { replica } = host.machine.identity;
+    return this.#lives.some((other) => other.host.machine.identity.replica === replica
+      && (isCopyOf(device, other.device) || isCopyOf(other.device, device)));
   }
 
   /** Gives each running device its live queries. */
