@@ -7,13 +7,14 @@
  * the server was restored from a backup.
  */
 import { CarriedUpdate } from '../../../packages/sdk/src/features/export/carried-update.js';
-import { ownReceiptOf, takeSigned, takeUnsynced, unsyncedIn } from '../../../packages/sdk/src/features/export/rescued-space.js';
+import { FileOrder } from '../../../packages/sdk/src/features/export/file-order.js';
+import { mustFit, ownReceiptOf, takeSigned, takeUnsynced, unsyncedIn } from '../../../packages/sdk/src/features/export/rescued-space.js';
 import { importBundle } from '../../../packages/sdk/src/features/export/space-bundles.js';
 import { decodeUnsynced, encodeUnsynced, type UnsyncedSpace } from '../../../packages/sdk/src/features/export/unsynced-file.js';
 import { updatesIn, writeBundle } from '../../../packages/sdk/src/protocol/exchange/bundle.js';
 import type { Receipt } from '../../../packages/sdk/src/replica/log/receipt.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
-import { isForeign, OxbowError, updateKey, type SpaceId, type Update } from '@oxbow/sdk/protocol';
+import { decodeUpdate, isForeign, OxbowError, updateKey, type SpaceId, type Update } from '@oxbow/sdk/protocol';
 import { app } from './app.js';
 import { checkCarried, type Truth } from '../checks/checkers.js';
 import type { Nearby } from './nearby.js';
@@ -152,21 +153,21 @@ export class Drawer {
 
   #read(program: SimProgram, user: string, spaces: readonly UnsyncedSpace[]): void {
     const { nearby } = this.#parts;
+    const isOwn = user === userOf(program.process);
+    const order = this.#orderOf(program, spaces, isOwn);
     for (const one of spaces) {
       const replica = program.replicas.get(one.space);
-      if (replica === undefined) continue;
+      if (replica === undefined || this.#lacksDataForSigned(program, one, replica)) continue;
       const takeOwn = (): void => {
-        if (user === userOf(program.process)) this.#take(program, one, replica);
+        if (isOwn) this.#take(program, one, replica, order);
       };
       if (nearby === undefined || one.signed === undefined) takeOwn();
       else {
-        const { history, csn } = replica.summary();
-        // The user would wait until the server has sent what the file builds on.
-        const hasCommits = isForeign(history, one.signed.history) || csn >= one.signed.csn;
-        if (!hasCommits || !nearby.hasServerKeys(program.name)) continue;
         nearby.readFile(program.name, one.space, one.signed, (result) => {
           const isRead = this.#tries(program, 'signed updates', () => {
             if (result instanceof OxbowError) throw result;
+            order.add(one.space, result.toAdopt.map(decodeUpdate));
+            order.mustNotOvertake(one.space);
             takeSigned(result, replica);
           });
           if (isRead) takeOwn();
@@ -175,8 +176,40 @@ export class Drawer {
     }
   }
 
-  #take(program: SimProgram, one: UnsyncedSpace, replica: SpaceReplica<typeof app>): void {
-    if (!this.#tries(program, `${one.updates} unsynced updates`, () => takeUnsynced(one, replica))) return;
+  /** The real import finds the spaces that fail before it takes any that follow others. */
+  #orderOf(program: SimProgram, spaces: readonly UnsyncedSpace[], isOwn: boolean): FileOrder {
+    const order = new FileOrder(spaces);
+    for (const one of spaces) {
+      const replica = program.replicas.get(one.space);
+      if (replica === undefined) continue;
+      if (isOwn) order.add(one.space, updatesIn(one.bundle));
+      try {
+        if (this.#lacksDataForSigned(program, one, replica)) throw new OxbowError('bundle-gap', 'Not loaded.');
+        if (isOwn) mustFit(one, replica);
+      } catch (error) {
+        if (!(error instanceof OxbowError)) throw error;
+        order.noteFailure(one.space, error);
+      }
+    }
+    return order;
+  }
+
+  /** The user would wait until the server has sent what the file builds on. */
+  #lacksDataForSigned({ name }: SimProgram, { signed }: UnsyncedSpace, replica: SpaceReplica<typeof app>): boolean {
+    const { nearby } = this.#parts;
+    if (nearby === undefined || signed === undefined) return false;
+    const { history, csn } = replica.summary();
+    const hasCommits = isForeign(history, signed.history) || csn >= signed.csn;
+    return !hasCommits || !nearby.hasServerKeys(name);
+  }
+
+  #take(program: SimProgram, one: UnsyncedSpace, replica: SpaceReplica<typeof app>, order: FileOrder): void {
+    const isTaken = this.#tries(program, `${one.updates} unsynced updates`, () => {
+      order.mustNotOvertake(one.space);
+      if (order.followsOthers(one.space)) mustFit(one, replica);
+      takeUnsynced(one, replica);
+    });
+    if (!isTaken) return;
     const taken = this.#taken.get(program) ?? [];
     this.#taken.set(program, taken);
     const updates = updatesIn(one.bundle);

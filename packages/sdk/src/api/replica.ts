@@ -435,7 +435,8 @@ export class Replica<A extends AppDefinition> {
    * delivers its signed updates to the server on behalf of their authors.
    *
    * If one space fails, the others are still imported, and `onFailed(space, error)` is called.
-   * Without `onFailed`, the first such error is thrown.
+   * Without `onFailed`, the first such error is thrown. A space whose updates must take effect
+   * after those of the failed one fails with it, unless the cause is a missing right.
    *
    * Errors: `bad-bundle`, `bundle-gap`, `bundle-other-user`, `bundle-other-app`,
    * `part-unavailable`, `replica-closed`, the signal's reason, and the errors of `open`. If the

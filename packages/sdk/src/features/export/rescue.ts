@@ -8,9 +8,9 @@
  * (features/peers/machine/signed-file.ts).
  */
 import type { AppDefinition } from '../../model/index.js';
-import type { SignedPart } from '../peers/machine/signed-file.js';
+import type { OwnInFile, SignedPart } from '../peers/machine/signed-file.js';
 import { updatesIn } from '../../protocol/exchange/bundle.js';
-import { isForeign, OxbowError, updateKey, type SpaceId, type Update } from '../../protocol/index.js';
+import { decodeUpdate, isForeign, OxbowError, updateKey, type SpaceId } from '../../protocol/index.js';
 import { CarriedUpdate } from './carried-update.js';
 import type {
   CallParts, Imported, ImportOptions, LentSpace, UnsyncedFiles,
@@ -21,7 +21,8 @@ import { refusalWatch } from '../../api/refusal-watch.js';
 import { missingRight } from '../../api/unanswered.js';
 import { lacksRight } from '../../replica/primitives/stall.js';
 import type { SignedFiles } from '../peers/peers.js';
-import { ownReceiptOf, takeSigned, takeUnsynced, unsyncedIn } from './rescued-space.js';
+import { FileOrder } from './file-order.js';
+import { mustFit, ownReceiptOf, takeSigned, takeUnsynced, unsyncedIn } from './rescued-space.js';
 import { decodeUnsynced, encodeUnsynced, type UnsyncedSpace } from './unsynced-file.js';
 
 interface RescueParts<A extends AppDefinition> extends CallParts<A> {
@@ -82,10 +83,20 @@ async function importUnsynced<A extends AppDefinition>(
   }
   // An imported update may follow one of another space, so send none before all are there.
   const release = parts.page.present.machine.joint?.order.hold('imported');
-  const attempts = spaces.map(async (one) => {
+  const order = new FileOrder(spaces);
+  const begun = spaces.map((one) => ({
+    one,
+    ready: beginImport(parts, { ...one, writer: user }, order, options).catch((error: unknown) => {
+      order.noteFailure(one.space, error);
+      throw error;
+    }),
+  }));
+  const allBegun = Promise.allSettled(begun.map(({ ready }) => ready));
+  const attempts = begun.map(async ({ one, ready }) => {
     try {
-      const receipts = await withSpace(parts, one.space, options, (opened) =>
-        importSpace(parts, opened, { ...one, writer: user }, options));
+      const finish = await ready;
+      await allBegun;
+      const receipts = await finish();
       return [[one.space, receipts] as const];
     } catch (error) {
       if (options.onFailed === undefined) throw error;
@@ -104,34 +115,76 @@ function mustBeSameUser(writer: string | null, reader: string | null): void {
   throw new OxbowError('bundle-other-user', `The file belongs to '${writer}', not to '${reader}'. Sign in as '${writer}'.`);
 }
 
+/** One space of a file. `writer`: the user whom the file names. */
+type Written = UnsyncedSpace & { readonly writer: string | null };
+
 /**
- * Imports the updates as soon as the data that they build on has arrived from the server. `writer`:
- * the user whom the file names.
+ * Imports the updates as soon as the data that they build on has arrived from the server. If they
+ * follow updates of other spaces, it only waits for that data. Call the result when all spaces have
+ * come this far, or have failed.
  */
-async function importSpace<A extends AppDefinition>(
-  rescue: RescueParts<A>, lent: LentSpace<A>,
-  { writer, ...one }: UnsyncedSpace & { readonly writer: string | null }, options: ImportOptions,
-): Promise<readonly Receipt[]> {
-  const { closing, files, report } = rescue;
-  const { replica, space } = lent;
-  let updates: readonly Update[] = [];
+async function beginImport<A extends AppDefinition>(
+  rescue: RescueParts<A>, one: Written, order: FileOrder, options: ImportOptions,
+): Promise<() => Promise<readonly Receipt[]>> {
+  const { space } = one;
+  const hasUnsigned = options.signedOnly !== true;
+  if (hasUnsigned) order.add(space, updatesIn(one.bundle));
+  return withSpace(rescue, space, options, async (lent) => {
+    const signed = await readSignedPart(rescue, lent, one, options);
+    order.add(space, signed.toAdopt.map(decodeUpdate));
+    if (!order.followsOthers(space)) {
+      const receipts = await takeUpdates(rescue, lent, { ...one, own: signed }, options);
+      return () => Promise.resolve(receipts);
+    }
+    const { replica } = lent;
+    const check = (): void => mustFit(one, replica);
+    if (hasUnsigned) {
+      await whenNoGap({ ...rescue, ...lent }, check, (fn) => replica.subscribe(fn), options);
+    }
+    // The space stays open but leaves the line of `withSpace`, in which the others may still wait.
+    const kept = await rescue.open(space, options);
+    return async () => {
+      try {
+        order.mustNotOvertake(space);
+        return await takeUpdates(rescue, kept, { ...one, own: signed }, options);
+      } finally {
+        kept.close();
+      }
+    };
+  });
+}
+
+async function readSignedPart<A extends AppDefinition>(
+  rescue: RescueParts<A>, lent: LentSpace<A>, { space, signed, writer }: Written,
+  options: ImportOptions,
+): Promise<OwnInFile> {
   if (options.signedOnly === true) {
-    if (one.signed === undefined || !hasUpdates(one.signed)) {
-      throw new OxbowError('bad-bundle', `The file has no signed updates of '${one.space}'. Only its own user can import it.`);
+    if (signed === undefined || !hasUpdates(signed)) {
+      throw new OxbowError('bad-bundle', `The file has no signed updates of '${space}'. Only its own user can import it.`);
     }
-    updates = await importSigned(rescue, lent, { ...one.signed, keyProofs: [] }, options);
-  } else {
-    if (one.signed !== undefined && files !== undefined) {
-      // The own updates can be rescued even if the signatures are no longer valid.
-      updates = await importSigned(rescue, lent, one.signed, options).catch((error: unknown) => {
-        if (!(error instanceof OxbowError)) throw error;
-        if (!PASSABLE.has(error.code) && !lacksRight(error)) throw error;
-        report(error);
-        return [];
-      });
-      // The server may have verified the user meanwhile.
-      mustBeSameUser(writer, replica.insides.state.user);
-    }
+    return importSigned(rescue, lent, { ...signed, keyProofs: [] }, options);
+  }
+  if (signed === undefined || rescue.files === undefined) return NONE_SIGNED;
+  // The own updates can be rescued even if the signatures are no longer valid.
+  const own = await importSigned(rescue, lent, signed, options).catch((error: unknown) => {
+    if (!(error instanceof OxbowError)) throw error;
+    if (!PASSABLE.has(error.code) && !lacksRight(error)) throw error;
+    rescue.report(error);
+    return NONE_SIGNED;
+  });
+  // The server may have verified the user meanwhile.
+  mustBeSameUser(writer, lent.replica.insides.state.user);
+  return own;
+}
+
+async function takeUpdates<A extends AppDefinition>(
+  rescue: RescueParts<A>, lent: LentSpace<A>, one: UnsyncedSpace & { readonly own: OwnInFile },
+  options: ImportOptions,
+): Promise<readonly Receipt[]> {
+  const { closing } = rescue;
+  const { replica, space } = lent;
+  let updates = takeSigned(one.own, replica);
+  if (options.signedOnly !== true) {
     const take = (): void => takeUnsynced(one, replica);
     await whenNoGap({ ...rescue, ...lent }, take, (fn) => replica.subscribe(fn), options);
     updates = [...updatesIn(one.bundle), ...updates];
@@ -151,6 +204,7 @@ async function importSpace<A extends AppDefinition>(
   });
 }
 
+const NONE_SIGNED: OwnInFile = { taken: [], toAdopt: [] };
 const PASSABLE: ReadonlySet<string> = new Set(['bad-bundle', 'bundle-gap', 'peer-failed', 'keys-unavailable']);
 /** How often to look whether the server has answered. An empty space tells no listener. */
 const LOOK_MS = 100;
@@ -158,11 +212,11 @@ const LOOK_MS = 100;
 /** Returns the updates of this replica's user among the signed ones. */
 async function importSigned<A extends AppDefinition>(
   rescue: RescueParts<A>, lent: LentSpace<A>, signed: SignedPart, options: ImportOptions,
-): Promise<readonly Update[]> {
+): Promise<OwnInFile> {
   const { files, clock } = rescue;
   const { replica } = lent;
   const { state } = replica.insides;
-  if (files === undefined) return [];
+  if (files === undefined) return NONE_SIGNED;
   const mustBeReady = (): void => {
     const hasCommits = !state.isDropped
       && (isForeign(state.history, signed.history) || state.csn >= signed.csn);
@@ -185,7 +239,7 @@ async function importSigned<A extends AppDefinition>(
     if (isUnloaded) await files.read(state.space, { ...signed, waiting: [], left: [] });
     throw error;
   }
-  return takeSigned(await files.read(state.space, signed), replica);
+  return files.read(state.space, signed);
 }
 
 /**

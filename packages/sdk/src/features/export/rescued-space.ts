@@ -7,6 +7,8 @@ import { neededBy, type AppDefinition } from '../../model/index.js';
 import type { OwnInFile, SignedPart } from '../peers/machine/signed-file.js';
 import { awaitedMax } from '../../protocol/data/limits.js';
 import { readBundle, updatesIn, writeBundle } from '../../protocol/exchange/bundle.js';
+import { lacksContext } from '../../protocol/exchange/exchange-receiver.js';
+import { foreignPendingMax } from '../../protocol/data/limits.js';
 import {
   decodeUpdate, OxbowError, profileOf, realHistory, updateKey,
   type ReplicaId, type SpaceId, type Update, type UpdateId,
@@ -50,11 +52,38 @@ export function takeSigned<A extends AppDefinition>(
   return [...former, ...taken.map(decodeUpdate)];
 }
 
+/** Throws if `takeUnsynced` would lack data or room for these updates, and changes nothing. */
+export function mustFit<A extends AppDefinition>(
+  one: UnsyncedSpace, replica: SpaceReplica<A>,
+): void {
+  const { state } = replica.insides;
+  const history = historyOf(replica);
+  const updates = updatesIn(one.bundle);
+  if (one.history !== '' && history !== one.history) {
+    if (history === '') throw notLoaded(one.space);
+    return mustHaveRoom(state, unknownAmong(updates, replica).length);
+  }
+  const raised = new Map<ReplicaId, number>();
+  const known = (id: ReplicaId): number => raised.get(id) ?? state.knownSeq(id);
+  let count = state.foreignCount;
+  for (const update of updates) {
+    const { id } = update;
+    if (id.seq <= known(id.replica)) continue;
+    if (id.seq > known(id.replica) + 1 || lacksContext(update, state.csn, known)) {
+      throw new OxbowError('bundle-gap', `The updates of '${one.space}' build on data that is missing here. Connect to the server, and import the file again.`);
+    }
+    if (++count > foreignPendingMax) {
+      throw new OxbowError('too-many-tentative', `Too many updates wait in '${one.space}'. Sync first.`);
+    }
+    raised.set(id.replica, id.seq);
+  }
+}
+
 /** Errors: `bad-bundle`, and `bundle-gap` while the data that the updates build on is missing. */
 export function takeUnsynced<A extends AppDefinition>(
   one: UnsyncedSpace, replica: SpaceReplica<A>,
 ): void {
-  const history = replica.insides.state.isDropped ? '' : replica.summary().history;
+  const history = historyOf(replica);
   const updates = updatesIn(one.bundle);
   if (one.history === '' || history === one.history) {
     try {
@@ -69,13 +98,22 @@ export function takeUnsynced<A extends AppDefinition>(
     const held = updates.filter((update) => isHeld(update, replica));
     return bringShown(replica, held.map(({ id }) => id));
   }
-  if (history === '') {
-    throw new OxbowError('bundle-gap', `Cannot import the updates of '${one.space}' before the space has loaded from the server.`);
-  }
+  if (history === '') throw notLoaded(one.space);
   // The history differs: the server was restored or is new. It could not tell what these updates
   // build on, so they become our own.
   adoptUnknown(updates, replica);
 }
+
+const historyOf = <A extends AppDefinition>(replica: SpaceReplica<A>): string =>
+  (replica.insides.state.isDropped ? '' : replica.summary().history);
+
+const notLoaded = (space: SpaceId): OxbowError => new OxbowError(
+  'bundle-gap', `Cannot import the updates of '${space}' before the space has loaded from the server.`,
+);
+
+const unknownAmong = <A extends AppDefinition>(
+  updates: readonly Update[], replica: SpaceReplica<A>,
+): readonly Update[] => updates.filter((update) => !new CarriedUpdate(update, replica).isKnown);
 
 /**
  * The receipt of this update if it is one of ours: we wrote it, or it is sent as ours. If our disk
@@ -96,7 +134,7 @@ export function ownReceiptOf<A extends AppDefinition, R extends { readonly id: U
 function adoptUnknown<A extends AppDefinition>(
   updates: readonly Update[], replica: SpaceReplica<A>,
 ): void {
-  const unknown = updates.filter((update) => !new CarriedUpdate(update, replica).isKnown);
+  const unknown = unknownAmong(updates, replica);
   if (unknown.length === 0) return;
   mustHaveRoom(replica.insides.state, unknown.length);
   const adopted = new Set(unknown);

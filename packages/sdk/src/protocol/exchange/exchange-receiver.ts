@@ -421,7 +421,7 @@ export class ExchangeReceiver {
   }
 }
 
-function lacksContext(
+export function lacksContext(
   { context, id }: Update, csn: number, known: (replica: ReplicaId) => number,
 ): boolean {
   if (context.csn > csn) return true;
