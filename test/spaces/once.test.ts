@@ -115,6 +115,28 @@ describe('an update is applied once although the history is erased in between', 
   }, 240_000);
 });
 
+test('work of `transact` that a restore has lost is repeated by its id, and not by `retry`', async () => {
+  const stage = await Stage.start(app);
+  const backend = await stage.device('backend');
+  const till = await backend.open('till');
+  await till.mutate.book(1).until('committed');
+  const backup = await stage.backUp();
+  const setTotal = () => backend.transact(['till'], { id: 'correction', ...READ }, (tx) => {
+    tx.in('till').sum.put({ id: 'total', euros: 5 });
+  });
+  await setTotal();
+  await stage.restore(backup);
+  await expect.poll(() => till.conflicts.length, PATIENT).toBe(1);
+  const [lost] = till.conflicts;
+  expect(lost).toMatchObject({ name: '.transact', args: { id: 'correction' }, outcome: { kind: 'rolled-back' } });
+
+  expect(() => lost?.retry()).toThrow('Call `transact` again with the same id');
+
+  expect(till.conflicts).toHaveLength(1);
+  expect(await setTotal()).toMatchObject({ kind: 'applied' });
+  expect(await totalAt(backend)).toBe(5);
+}, 240_000);
+
 test('an imported update that a restore has lost is listed as a conflict, and is applied once', async () => {
   const stage = await Stage.start(app);
   const laptop = await stage.device('ann');

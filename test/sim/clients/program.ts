@@ -433,14 +433,14 @@ export class SimProgram implements Viewer, Customer {
     if (made.length > 0 && random.chance(swarm.app.pins / 2)) this.#undo(space, random.pick(made).id);
     const conflicts = replica.conflicts();
     if (conflicts.length === 0 || !random.chance(0.2)) return;
-    const { id, outcome, version } = random.pick(conflicts);
+    const { id, outcome, version, name: mutation } = random.pick(conflicts);
     // The update was written with a newer version of the app. Only that version can repeat it.
     if (version > this.version && outcome.kind === 'rolled-back') return;
     this.#acknowledged.add(updateKey(id));
     // A restored server has lost this update. It may come back from a file, so if there are files
     // in this run, the user does not repeat it. Otherwise it would be done twice.
     const mayRetry = outcome.kind === 'rolled-back' && swarm.programs.files.everyMs === 0;
-    if (!mayRetry || random.chance(0.5)) return replica.dismiss(id);
+    if (!mayRetry || random.chance(0.5) || mutation === TRANSACT) return replica.dismiss(id);
     this.#wrote(space.open, replica.retry(id, undefined, this.process.clock.now()));
   }
 

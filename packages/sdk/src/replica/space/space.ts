@@ -7,7 +7,7 @@
  * disk are reported to the owner (disk/changes.ts).
  */
 import { freezeResult } from '../../model/values/freeze.js';
-import { sameValue } from '../../model/index.js';
+import { sameValue, TRANSACT } from '../../model/index.js';
 import type { AppDefinition, Observed, Reader, ReadTx, Tables } from '../../model/index.js';
 import { isOutdatedUndo } from '../../model/run/needs.js';
 import {
@@ -318,6 +318,10 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     const record = this.#state.conflicts.get(id);
     if (record === undefined) {
       throw new OxbowError('conflict-unknown', explain('This conflict is no longer in the list. Call the mutation again.'));
+    }
+    // Its rows may have changed, and only the caller's function can decide anew.
+    if (record.name === TRANSACT) {
+      throw new OxbowError('mutation-unknown', explain('This conflict comes from `transact`, so it cannot be retried. Call `transact` again with the same id, and dismiss the conflict.'));
     }
     const again = args === undefined ? this.#state.runner.migrate(record) : args;
     const isSame = sameValue(again, this.askedFor(record));
