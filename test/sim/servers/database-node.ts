@@ -23,6 +23,7 @@ export const CHANNELS = ['control', 'passed'] as const;
 const HOUR_MS = 3_600_000;
 /** A supervisor kills a node that has not stopped after this time. */
 const KILLED_MS = 10_000;
+const TAKE_OVERS_COUNT_MS = 300_000;
 
 export interface DatabaseNodeParts {
   readonly setting: Setting;
@@ -50,6 +51,7 @@ export class DatabaseNode {
   readonly #random: Random;
   #node: Node<PostgresEngine> | undefined;
   #isStopping = false;
+  #takenOverAtMs: number[] = [];
 
   constructor(name: string, parts: DatabaseNodeParts) {
     const { world, swarm: { mesh, servers: { driftPpm } } } = parts.setting;
@@ -72,6 +74,12 @@ export class DatabaseNode {
     return this.process.isAlive && !this.process.isPaused && !this.#isStopping;
   }
 
+  /** How often this run of the node has found its fence gone in the last five minutes. */
+  get timesTakenOver(): number {
+    const sinceMs = this.process.monotonic() - TAKE_OVERS_COUNT_MS;
+    return this.#takenOverAtMs.filter((atMs) => atMs > sinceMs).length;
+  }
+
   /** What `/readyz` would say. Undefined: the node is down. */
   get readiness(): NodeReadiness | undefined {
     return this.#node?.readiness();
@@ -88,7 +96,10 @@ export class DatabaseNode {
     if (process.isAlive || !this.isWanted) return;
     process.start();
     this.version = setting.world.now >= setting.swarm.app.serverAtMs ? 2 : 1;
-    const parts = nodePartsOf(setting, process, this.version, () => undefined);
+    this.#takenOverAtMs = [];
+    const parts = nodePartsOf(setting, process, this.version, (event, { why }) => {
+      if (event === 'term-ended' && why === 'taken-over') this.#takenOverAtMs.push(process.monotonic());
+    });
     const { app, clock, logger, limits } = parts;
     this.#node = new Node({
       ...parts,

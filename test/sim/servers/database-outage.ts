@@ -30,9 +30,14 @@ export class DatabaseOutage implements Service {
     this.#parts = parts;
   }
 
-  /** A node counts as dead after 5 s. A silent cut must first be noticed, and then last for 6 s. */
+  /**
+   * A silent cut must first be noticed, and then last for 6 s. A node counts as dead after 5 s, but
+   * an heir that was itself taken over more than twice waits 5 s longer for each further time.
+   */
   get patienceMs(): number {
-    return this.#yielding.length > 0 ? 10_000 : 5_000;
+    if (this.#yielding.length > 0) return 10_000;
+    const [fewest = 0] = this.#working.map(({ timesTakenOver }) => timesTakenOver).sort((a, b) => a - b);
+    return 5_000 * Math.max(1, fewest - 1);
   }
 
   begin(outage: Outage): void {
