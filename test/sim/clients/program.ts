@@ -91,6 +91,8 @@ export class SimProgram implements Viewer, Customer {
    * space was deleted.
    */
   readonly #undos = new Set<string>();
+  /** Updates that were retried or reissued twice, so that a copy could have the same ones. */
+  readonly #repeated = new Set<string>();
   /** The conflicts that the user has dismissed, or whose updates the user has repeated. */
   readonly #acknowledged = new Set<string>();
   /**
@@ -752,11 +754,14 @@ export class SimProgram implements Viewer, Customer {
         this.saved.set(noted, space);
         this.#origins.set(`${noted} ${space}`, { first, receipt });
       }
+      if (replica.insides.state.held(receipt.id)?.update.context.isUnsure === true) {
+        this.#repeated.add(`${updateKey(receipt.id)} ${space}`);
+      }
       if (receipt.stage !== 'committed') return;
       const truth = truthOf(setting, space);
       checkReceipt(truth, receipt, { isFromBundle: this.readBundleAtMs === setting.world.now, hasPeers: setting.swarm.mesh !== undefined });
       if (receipt.outcome.kind === 'unknown') {
-        if (learnsOutcomes(setting.swarm) && !truth.wasErased) {
+        if (learnsOutcomes(setting.swarm) && !truth.wasErased && !this.#mayBeOfCopy(receipt, space)) {
           throw new Violation('an author learns the outcome of each update', `${updateKey(receipt.id)} at ${this.name}`);
         }
         setting.orders.get(space)?.forgotten(receipt);
@@ -767,6 +772,15 @@ export class SimProgram implements Viewer, Customer {
     };
     note();
     receipt.onChange(this.process.bound(note));
+  }
+
+  /**
+   * A full download that ends with a repeated update doesn't prove that the numbers up to it are
+   * this program's, and the program cannot know that it has no copy (docs/internals/identity.md).
+   */
+  #mayBeOfCopy({ id: { replica, seq } }: Receipt, space: string): boolean {
+    return truthOf(this.#parts.setting, space).entries.some(({ id }) =>
+      id.replica === replica && id.seq >= seq && this.#repeated.has(`${updateKey(id)} ${space}`));
   }
 
   #trace(what: string): void {
