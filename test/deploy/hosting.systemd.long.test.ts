@@ -10,6 +10,7 @@ import { testBackupFaults } from './backup-faults.js';
 import { HostMachine, replaceIn } from './host-machine.js';
 import { lockAccounts, loseMailServer, signOutAroundRestore } from './hosting/accounts.js';
 import { changeDomain, upgrade } from './hosting/changes.js';
+import { bringBackWorkspace } from './hosting/deleted-workspace.js';
 import { loseMachine } from './hosting/lost-machine.js';
 import { superviseApp } from './hosting/services.js';
 import { Site } from './hosting/site.js';
@@ -24,6 +25,7 @@ function scene(name: string, play: (site: Site) => Promise<void>): void {
 
 scene('systemd waits for the app, restarts it after a crash, backs it up, and reports a failed start', superviseApp);
 scene('accounts, photos and unsent work come back after the machine is lost, also for a user who is newer than the backup', loseMachine);
+scene('a deleted workspace comes back with its text and photo while another team writes, but not for a removed member', bringBackWorkspace);
 scene('signing out during or after a restore asks before it deletes the only copy of some work', signOutAroundRestore);
 scene('users are told that no email will come while the mail server is down', loseMailServer);
 scene('accounts are saved again after another program has held the lock on their file for too long', lockAccounts);

@@ -1,18 +1,17 @@
 /** The whole story of the page: a backup, its copy, a drill, and a restore on a new machine. */
 import { cpSync, existsSync, mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Page } from 'playwright-core';
 import { expect, onTestFinished } from 'vitest';
 import { findChromium, launchBrowser } from '../../e2e/browser.js';
 import { freePort, printed } from '../../e2e/processes.js';
 import {
-  add, found, job, makeLink, mustDownload, mustShow, PASSWORD, press, removeMember, revokeLink, setOffline, shoot, submit,
-  titles, visit,
+  add, found, job, makeLink, mustDownload, mustShow, PASSWORD, press, removeMember, revokeLink, setOffline, shoot, stored,
+  submit, titles, visit,
 } from '../../install/starter-page.js';
 import { replaceIn, type HostMachine } from '../host-machine.js';
 import { codeOf } from './manual.js';
-import { addressOf, addWithPhoto, ADMINS_ADDRESS, ORIGIN, PATIENT, type Site } from './site.js';
+import { addressOf, addWithPhoto, ADMINS_ADDRESS, ORIGIN, PATIENT, whileAdding, type Site } from './site.js';
 
 const ENDED = 'This link is not active';
 const LOST = 'The server has lost your account';
@@ -56,7 +55,7 @@ export async function loseMachine(site: Site): Promise<void> {
   expect(restored).toContain('Share links that end: 1');
   expect(restored).toContain('Was anybody removed from a workspace');
 
-  // Only the admin gets in until she has removed Eve again.
+  // These are the page's three steps for locking out a removed member.
   replaceIn(machine.local('/etc/caddy/Caddyfile'), /# (@others .*)\n\t# /, '$1\n\t');
   await machine.run('systemctl reload caddy');
   expect(await machine.run(codeOf('Restore', 'recovery status'))).toContain('The waiting period ends at');
@@ -65,8 +64,13 @@ export async function loseMachine(site: Site): Promise<void> {
   // Ann's own device, which has the revocation, is still locked out.
   await (await site.newDevice(visitor.url(), ADMINS_ADDRESS)).getByRole('heading', { name: ENDED }).waitFor();
   await removeMember(witness, 'Eve');
+  await add(witness, 'Plan a surprise');
   await mustShow(witness, 'Ann · Online');
   await machine.run('cp deploy/Caddyfile /etc/caddy/Caddyfile\nsystemctl reload caddy');
+  // The original removal is not back yet, because it waits behind Cid's work.
+  const evesLaptop = await site.signIn('Eve');
+  await evesLaptop.getByText('You were removed from “Party”.').waitFor();
+  expect(await stored(evesLaptop)).not.toContain('Plan a surprise');
   for (const page of [ann, cid, eve]) await page.reload();
 
   await ann.getByLabel('Password').fill(PASSWORD);
@@ -83,7 +87,7 @@ export async function loseMachine(site: Site): Promise<void> {
   expect(await machine.run(codeOf('Restore', 'recovery status'))).toContain('They wait for the work of');
   await machine.run(codeOf('Restore', 'recovery end'));
 
-  const all = ['Book the hall', ...chairs, 'Copy the scores', 'Bake a cake', 'Hang the lights'].sort();
+  const all = ['Book the hall', ...chairs, 'Copy the scores', 'Bake a cake', 'Hang the lights', 'Plan a surprise'].sort();
   const cidsLaptop = await site.signIn('Cid');
   for (const page of [witness, cidsLaptop, ann, ben, cid]) {
     await expect.poll(async () => (await titles(page)).sort(), PATIENT).toEqual(all);
@@ -97,26 +101,15 @@ export async function loseMachine(site: Site): Promise<void> {
 
 /** Returns the jobs that Ann has added meanwhile. */
 async function backUpDuringWrites(machine: HostMachine, ann: Page): Promise<string[]> {
-  const backup = { isRunning: true };
-  const ended = machine.run(codeOf('Back up', 'npm run backup')).finally(() => { backup.isRunning = false; });
-  const updateAccount = () => ann.evaluate(async () => {
-    const options = { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{"name":"Ann"}' };
-    return (await fetch('/api/auth/update-user', options)).status;
-  });
-  async function write(): Promise<string[]> {
-    const added: string[] = [];
-    while (backup.isRunning) {
-      const title = `Chair ${String(added.length).padStart(3, '0')}`;
-      await add(ann, title);
-      added.push(title);
-      expect(await updateAccount()).toBe(200);
-      await sleep(200);
-    }
-    return added;
+  async function updateAccount(): Promise<void> {
+    const status = await ann.evaluate(async () => {
+      const options = { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{"name":"Ann"}' };
+      return (await fetch('/api/auth/update-user', options)).status;
+    });
+    expect(status).toBe(200);
   }
-  const [output, added] = await Promise.all([ended, write()]);
+  const [output, added] = await whileAdding(ann, machine.run(codeOf('Back up', 'npm run backup')), updateAccount);
   expect(output).toContain('Files: 1 are whole.');
-  expect(added.length).toBeGreaterThan(1);
   return added;
 }
 

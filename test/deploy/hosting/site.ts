@@ -5,6 +5,7 @@
 import { writeFileSync } from 'node:fs';
 import type { Server } from 'node:net';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { chromium, type Browser, type Page } from 'playwright-core';
 import { expect, onTestFailed, onTestFinished } from 'vitest';
 import { findChromium, FLAGS } from '../../e2e/browser.js';
@@ -26,6 +27,24 @@ export async function addWithPhoto(page: Page, title: string): Promise<void> {
   await add(page, title);
   await (await opened(page, title)).getByLabel('Attachment').setInputFiles(PLAN);
   await job(page, title).getByRole('link', { name: PLAN.name }).waitFor();
+}
+
+/** Keeps adding jobs until `work` has ended. Returns its result, and the titles of the jobs. */
+export function whileAdding<Result>(page: Page, work: Promise<Result>, afterEach: () => Promise<void>): Promise<[Result, string[]]> {
+  const progress = { isRunning: true };
+  async function write(): Promise<string[]> {
+    const added: string[] = [];
+    while (progress.isRunning) {
+      const title = `Chair ${String(added.length).padStart(3, '0')}`;
+      await add(page, title);
+      added.push(title);
+      await afterEach();
+      await sleep(200);
+    }
+    expect(added.length).toBeGreaterThan(1);
+    return added;
+  }
+  return Promise.all([work.finally(() => { progress.isRunning = false; }), write()]);
 }
 
 export class Site {
