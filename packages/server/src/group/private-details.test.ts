@@ -78,6 +78,54 @@ describe('the detail of a rejection', () => {
   });
 });
 
+describe('the stored detail of a rejection in a space that was deleted before', () => {
+  /** Ann's first tab has written before the deletion. */
+  function afterDeletion(): TestServer {
+    const server = new TestServer({ limits: { keptEntriesMax: 6 } }).start();
+    const first = server.client('r1', 'ann').open('team');
+    first.bring('team', first.update('add', { id: 'c', by: 1 }));
+    server.settle();
+    server.machine.erase(spaceOf('team'), 'space', 1, server.now);
+    server.settle();
+    return server;
+  }
+
+  function write(client: TestClient, name: string, args: unknown, seq = 1): void {
+    const { server, replica } = client;
+    const context = { csn: client.all('opened')[0]?.summary.csn ?? 0, vector: {} };
+    const stamp = { id: { replica, seq }, lamport: seq, at: server.now, context };
+    client.bring('team', client.update(name, args, stamp));
+    server.settle();
+  }
+
+  /** Trims the commits so far, and returns the users whose full download has the detail. */
+  function readersOfDetail(server: TestServer): string[] {
+    const cal = server.client('r3', 'cal').open('team');
+    for (let seq = 1; seq <= 12; seq++) write(cal, 'add', { id: 'c', by: 1 }, seq);
+    return ['ann', 'bob'].filter((user) => {
+      const client = server.client(`r-${user}`, user).open('team');
+      const csn = client.all('transfer')[0]?.csn ?? 0;
+      client.say({ kind: 'have', space: spaceOf('team'), csn, hashes: [] });
+      server.settle();
+      return framesTo(client).includes(SECRET);
+    });
+  }
+
+  it('reaches an author who has written with a new tab', () => {
+    const server = afterDeletion();
+    write(server.client('r1_1', 'ann').open('team'), 'borrow', null);
+    expect(readersOfDetail(server)).toEqual(['ann']);
+    expect(readersOfDetail(server.restarted())).toEqual(['ann']);
+  });
+
+  it('does not reach another user who has written with a tab of the same browser', () => {
+    const server = afterDeletion();
+    write(server.client('r1_1', 'bob').open('team'), 'add', { id: 'c', by: 1 });
+    write(server.client('r1', 'ann').open('team'), 'borrow', null, 2);
+    expect(readersOfDetail(server)).toEqual(['ann']);
+  });
+});
+
 describe('the arguments of an update over several spaces', () => {
   it('are neither stored nor sent with its commit, whether it is applied or rejected', () => {
     const server = new TestServer().start();

@@ -99,8 +99,13 @@ export class Ledger {
     return this.#owners.has(profileOf(replica));
   }
 
-  /** The user of this replica's browser profile. Undefined: none of its tabs has written. */
+  /**
+   * Returns the user who has written with this replica, or else with another tab of its browser
+   * profile. Returns undefined if none of its tabs has written.
+   */
   ownerOf(replica: ReplicaId): string | null | undefined {
+    const line = this.#lines.get(replica);
+    if (line !== undefined && line.user !== ANY_USER) return line.user;
     return this.#owners.get(profileOf(replica));
   }
 
@@ -172,9 +177,15 @@ export class Ledger {
 
   #add(replica: ReplicaId, line: Line): Line {
     this.#lines.set(replica, line);
-    const profile = profileOf(replica);
-    if (!this.#owners.has(profile)) this.#owners.set(profile, line.user);
+    this.#claimProfile(replica, line.user);
     return line;
+  }
+
+  /** A deletion forgets the user of a profile, who is known again as soon as any tab writes. */
+  #claimProfile(replica: ReplicaId, user: string | null): void {
+    const profile = profileOf(replica);
+    const owner = this.#owners.get(profile);
+    if (owner === undefined || owner === ANY_USER) this.#owners.set(profile, user);
   }
 
   /**
@@ -185,8 +196,7 @@ export class Ledger {
     if (user === ANY_USER) return;
     this.#retire(replica, line);
     line.user = user;
-    const profile = profileOf(replica);
-    if (this.#owners.get(profile) === ANY_USER) this.#owners.set(profile, user);
+    this.#claimProfile(replica, user);
   }
 
   /** Makes this the replica that wrote last, and retires the oldest one if there are too many. */
