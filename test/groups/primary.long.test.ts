@@ -84,6 +84,21 @@ describe('the primary of a group', () => {
     await world.admit(ann, await world.device('bob'));
   });
 
+  it('admits a device that it has refused, once its replica can save again', async () => {
+    const world = newWorld();
+    const [ann] = await world.groupOf('ann');
+    const bob = await world.device('bob');
+    const answer = await bob.group.join(await ann.group.invite({ user: 'bob', spaces: ALL }));
+    ann.disks.replica.isFull = true;
+    await expect(ann.group.admit(answer)).rejects.toMatchObject({ code: 'store-full' });
+    await eventually(() => bob.group.state.error?.code).toBe('store-full');
+
+    ann.disks.replica.isFull = false;
+    await eventually(() => bob.group.state)
+      .toMatchObject({ role: 'member', isReached: true, error: undefined });
+    expect(await bob.book('red')).toBe('applied');
+  });
+
   it('runs in Node on files, where members find it again at its port', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'oxbow-group-'));
     onTestFinished(() => rmSync(folder, { recursive: true }));

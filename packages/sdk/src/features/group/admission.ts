@@ -35,6 +35,7 @@ export interface AdmissionParts {
   readonly space: () => SpaceReplica;
   readonly roster: () => Roster;
   readonly trouble: () => OxbowError | undefined;
+  readonly obstacle: () => OxbowError | undefined;
 }
 
 export class Admission implements Door {
@@ -54,6 +55,10 @@ export class Admission implements Door {
 
   get trouble(): OxbowError | undefined {
     return this.#parts.trouble();
+  }
+
+  get obstacle(): OxbowError | undefined {
+    return this.#parts.obstacle();
   }
 
   sign(text: string): string {

@@ -484,7 +484,7 @@ export class DeviceGroupHost implements GroupLinkOwner, WayToPrimary {
 
     this.role.keepUp();
     if (this.role.running !== this.#running) this.#onServer(this.role.running);
-    const obstacle = this.role.error ?? this.#hindrance;
+    const obstacle = this.door?.obstacle;
     if (obstacle !== undefined) this.door?.giveUp(obstacle);
     if (this.#isActive) {
       for (const link of this.links.values()) link.keepUp();
@@ -548,6 +548,7 @@ export class DeviceGroupHost implements GroupLinkOwner, WayToPrimary {
       const door = new Admission({
         clock, running, record, space: () => space, roster: () => this.roster,
         trouble: () => this.role.error,
+        obstacle: () => this.role.error ?? this.#hindrance,
       });
       // If this fails, the next start tries again.
       door.enrol(() => undefined);

@@ -36,6 +36,8 @@ export interface Door {
   readonly history: string;
   /** Why the server cannot commit for now. */
   readonly trouble: OxbowError | undefined;
+  /** Why no invitation can be used for now: `trouble`, or a problem of the primary's replica. */
+  readonly obstacle: OxbowError | undefined;
   sign(text: string): string;
   /** Uses the invitation, if there is one. `done` gets the reason for a refusal. */
   admit(enter: Enter, done: (refusal: OxbowError | undefined) => void): void;
@@ -97,6 +99,7 @@ export class GroupLink {
   // If we are the primary:
   #door: Door | undefined;
   #troubleTold = '';
+  #hasRefused = false;
   #guest: { readonly device: string; rights: string | undefined } | undefined;
   /** Set while the other side is the deputy. It was sent the key then. */
   #deputy: { copied?: number } | undefined;
@@ -310,6 +313,7 @@ export class GroupLink {
     if (door !== this.#door) {
       this.#door = door;
       this.#troubleTold = '';
+      this.#hasRefused = false;
       this.#guest = this.#nextEnter = undefined;
       this.#closeTunnels();
       if (door === undefined) return this.say({ kind: 'stopped' });
@@ -318,7 +322,8 @@ export class GroupLink {
       const signature = door.sign(signableServing({ user, history }, here, there));
       this.say({ kind: 'serving', user, history, signature });
     }
-    const { code = '', message = '' } = door?.trouble ?? {};
+    // A refused device enters again only when it hears that the cause has passed.
+    const { code = '', message = '' } = (this.#hasRefused ? door?.obstacle : door?.trouble) ?? {};
     if (code !== this.#troubleTold) this.say({ kind: 'trouble', code, message });
     this.#troubleTold = code;
     const guest = this.#guest;
@@ -353,6 +358,7 @@ export class GroupLink {
     // Otherwise a tunnel could outlast the rights with which it was opened.
     if (device !== this.#guest?.device || rights !== this.#guest.rights) this.#closeTunnels();
     this.#guest = { device, rights };
+    this.#hasRefused = false;
     this.say({ kind: 'admitted' });
     this.#deputy = undefined;
     this.keepUp();
@@ -360,6 +366,7 @@ export class GroupLink {
 
   #refuse({ code, message }: OxbowError): void {
     this.#guest = undefined;
+    this.#hasRefused = true;
     this.say({ kind: 'refused', code, message });
     this.#closeTunnels();
   }
