@@ -52,6 +52,4 @@ export function playAbsence(
     pass(random.int(100, 10_000));
   }
   for (const program of programs) program.heal();
-  pass(STEP_MS);
-  for (const program of programs) program.openRest();
 }

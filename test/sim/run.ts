@@ -373,6 +373,9 @@ class Run {
     const { nearby, devices } = this.#programs;
     if (nearby === undefined || this.#setting.swarm.mesh?.hasAbsentee !== true) return;
     playAbsence(this.#setting, nearby, devices);
+    // A program with a slow disk needs seconds before it can open a space.
+    this.#settle();
+    for (const device of devices) device.openRest();
     this.#settle();
   }
 
