@@ -176,7 +176,7 @@ export const MORNING_BUGS: readonly PlantedBug[] = inScene({ ...MORNING, faults:
     what: 'the server gives a carried update back although its predecessor is a moment away',
     breaks: 'the server takes the valid updates that a peer brings',
     file: 'packages/server/src/space/shown/awaited-peers.ts',
-    find: 'return elapsedMs < sinceMs + CARRIED_MS;',
+    find: 'return spentMs < CARRIED_MS;',
     put: 'return false;',
   },
   {

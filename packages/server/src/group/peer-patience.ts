@@ -8,9 +8,8 @@
  */
 import { limits, profileOf, updateKey } from '@oxbow/sdk/protocol';
 import type { Predecessor, SpaceId, Update } from '@oxbow/sdk/protocol';
+import { PAUSE_MAX_MS } from '../space/shown/awaited-peers.js';
 
-/** A device that is online sends a waiting update more often than this. */
-const PAUSE_MAX_MS = 6_000;
 /** This leaves time for one more refusal and the commit, before `replica.sync` gives up. */
 const PATIENCE_MS = limits.stallMs - 10_000;
 /** If the allowance of a device is forgotten, its wait starts again. */

@@ -343,6 +343,34 @@ describe('a server that certifies replicas', () => {
     expect(bob.client.entries('team').map(({ user, body }) => [user, body?.formerly])).toEqual([['mallory', undefined]]);
   });
 
+  describe('and gets a carried update without its predecessor in another space', () => {
+    /** Returns a function with which Bob brings the update, and which tells if he got it back. */
+    function courierOf(server: TestServer): () => boolean {
+      const [ann, bob] = [new Member(server, 'ann'), new Member(server, 'bob')];
+      const first = { space: spaceOf('other'), replica: ann.client.replica, seq: 1, at: 5, isNeeded: false };
+      const update = ann.signed(ann.add(1, { order: { follows: [first] } }));
+      return () => {
+        bob.client.open('team');
+        bob.carry(ann, update);
+        return bob.heard.some(({ kind }) => kind === 'refused');
+      };
+    }
+
+    it.each([
+      ['gives it back after ten seconds', [2_000, 2_000, 2_000, 2_000, 2_000]],
+      ['waits again for a courier that returns after a long time', [60_000, 2_000, 2_000]],
+      ['gives it back to a courier that only pays short visits', [60_000, 60_000]],
+    ])('%s', (_name, pauses) => {
+      const server = start();
+      const bring = courierOf(server);
+      for (const pauseMs of pauses) {
+        expect(bring()).toBe(false);
+        server.pass(pauseMs);
+      }
+      expect(bring()).toBe(true);
+    });
+  });
+
   it('gives an update of a newer mutation back, and goes on with the carrier', () => {
     const server = start();
     const [ann, bob] = [new Member(server, 'ann'), new Member(server, 'bob')];

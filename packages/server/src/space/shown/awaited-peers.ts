@@ -11,6 +11,8 @@ export const PEERS_MS = 2 * limits.reconnectMsMax;
 /** An edit of a text waits longer, because it would be rejected without the peer's characters. */
 export const TYPISTS_MS = 600_000;
 export const PEERS_RETRY_MS = 2_000;
+/** A device that is online sends a waiting update more often than this. */
+export const PAUSE_MAX_MS = 6_000;
 const KNOWN_MAX = 10_000;
 
 /** How long a courier's update waits for its author's earlier one in another space. */
@@ -22,7 +24,7 @@ const PARKED_MAX = 4 * KNOWN_MAX;
 /** Since when the updates of one space have waited. */
 interface Waits {
   /** For carried updates, by their signatures. A new link must not begin anew. */
-  readonly carried: Map<string, number>;
+  readonly carried: Map<string, { readonly spentMs: number; readonly askedAtMs: number }>;
   /** For each awaited replica, the update that was first missed, and when. */
   readonly missed: Map<ReplicaId, { readonly seq: number; readonly at: number }>;
 }
@@ -44,12 +46,14 @@ export class AwaitedPeers {
       .filter(([replica, seq]) => !this.#hasReached({ replica, seq }));
   }
 
+  /** Counts only the time in which couriers keep asking, because an outage delays all spaces. */
   mayCarriedWait(signature: string, elapsedMs: number): boolean {
     const { carried } = this.waits ??= noWaits();
-    const sinceMs = carried.get(signature) ?? elapsedMs;
-    const [oldest = signature] = carried.set(signature, sinceMs).keys();
+    const last = carried.get(signature) ?? { spentMs: 0, askedAtMs: elapsedMs };
+    const spentMs = last.spentMs + Math.min(elapsedMs - last.askedAtMs, PAUSE_MAX_MS);
+    const [oldest = signature] = carried.set(signature, { spentMs, askedAtMs: elapsedMs }).keys();
     if (carried.size > CARRIED_MAX) carried.delete(oldest);
-    return elapsedMs < sinceMs + CARRIED_MS;
+    return spentMs < CARRIED_MS;
   }
 
   /** Work that was only shown from an unsigned file is not awaited within one history. */
