@@ -10,7 +10,7 @@ import { decodeMessage, updateKey, type CommitEntry } from '@oxbow/sdk/protocol'
 import { siteOf, type Member, type MemberRight } from '../clients/app.js';
 import { OWNER } from '../members.js';
 import type { World } from '../world/world.js';
-import { Violation } from './checkers.js';
+import { changesNothing, Violation } from './checkers.js';
 
 interface Change {
   readonly event: number;
@@ -113,6 +113,9 @@ export class AccessChecks {
   #checkAuthor(home: string, entry: CommitEntry, event: number): void {
     const { user, outcome, of, parts = {}, csn } = entry;
     if (user === null || of !== undefined || outcome.kind === 'rejected') return;
+    // A repeat only tells the outcome of an earlier commit, for which its author needs no right.
+    const { formerly, needs } = entry.body ?? {};
+    if ((formerly ?? needs?.retries ?? needs?.undoes) && entry.parts === undefined && changesNothing(entry)) return;
     for (const space of [home, ...Object.keys(parts)]) {
       // A slot does not say in which order the commits of different spaces were made.
       const rights = siteOf(space) === home
