@@ -48,6 +48,28 @@ test('another tab is told which of our updates were applied, also after the user
   expect(appliedAfter(state)).toEqual({ me: 2 });
 });
 
+test('another tab is not told that a refused update was applied if its conflict outlasts the next rows', () => {
+  const { one } = settled({ outcomesSince: 0 });
+  // reason: the id that this replica has in tests.
+  const ledger = [{ replica: 'me' as ReplicaId, seq: 3, user: 'ann' }];
+  one.space.receiveBase({ history: 'h', csn: 20, at: 20, lamport: 20, ledger, pages: [], outcomesSince: 0 });
+  for (const { id } of one.space.conflicts()) one.space.dismiss(id);
+  expect(appliedAfter(one.space.insides.state)).toEqual({ me: 2 });
+});
+
+test('another tab is not told that a refused update was applied once its commit is dropped', () => {
+  const { one } = settled({ outcomesSince: 0 });
+  const { state, settler } = one.space.insides;
+  const { id, at } = one.mutate('put', { id: '4', shelf: 'a', rank: 0 });
+  one.write();
+  one.commit({ csn: 10, at: 10, id, lamport: 10, madeAt: at, user: 'ann', outcome: REFUSED, effects: [] });
+  settler.trim(10);
+  // These make room after a few thousand more of our commits.
+  state.kept.older = [];
+  one.space.dismiss(id);
+  expect(appliedAfter(state)).toEqual({ me: 4 });
+});
+
 test('if a server sends all rows but not all outcomes, an update is `unknown` unless a row names its refusal', () => {
   const unknown = { kind: 'unknown' };
   expect(settled({}).outcomes).toEqual([unknown, REFUSED, unknown]);

@@ -37,8 +37,8 @@ export interface BaseFacts {
   readonly knownCsn?: number | undefined;
   /** The same as `ledger`, before the new rows came. */
   readonly before: Ledger;
-  /** The result of `appliedAfter` before the new rows came. */
-  readonly appliedAfter: VersionVector;
+  /** The result of `summaryOf` before the new rows came. */
+  readonly earlier: BaseSummary;
   /** The updates that had no commit until now. */
   readonly log: TentativeLog;
 }
@@ -110,9 +110,9 @@ export class SettledByBase {
 
   /** What `appliedAfter` must know about these rows later. */
   get summary(): BaseSummary {
-    const { ledger, before, appliedAfter: known } = this.#facts;
+    const { ledger, before, earlier } = this.#facts;
     const after: Record<ReplicaId, number> = {};
-    const others: UpdateId[] = [];
+    const others = [...earlier.others];
     for (const { replica, seq: last } of ledger) {
       const first = before.seqOf(replica);
       let seq = last;
@@ -121,7 +121,7 @@ export class SettledByBase {
         if (settled === undefined) break;
         if (settled.outcome.kind !== 'applied') others.push({ replica, seq });
       }
-      after[replica] = seq > first ? seq : known[replica] ?? first;
+      after[replica] = seq > first ? seq : earlier.after[replica] ?? first;
     }
     return { after, others };
   }
@@ -141,17 +141,14 @@ export interface BaseSummary {
    * number.
    */
   readonly after: VersionVector;
-  /**
-   * Updates that were made here and were not applied as asked. Only those with a higher number than
-   * in `after`.
-   */
+  /** Updates that were made here and were not applied as asked. */
   readonly others: readonly UpdateId[];
 }
 
 /** What a space knows of committed updates. */
 interface SettledHere {
   readonly byBase: BaseSummary;
-  readonly conflicts: Pick<Conflicts, 'get'>;
+  readonly conflicts: Pick<Conflicts, 'get' | 'list'>;
   readonly kept: Pick<RecentLog, 'entries'>;
   readonly ids: OwnIds;
   settledSeq(replica: ReplicaId): number;
@@ -172,8 +169,18 @@ export function appliedAfter(state: SettledHere, asking?: ReplicaId): VersionVec
     const { replica, seq } = id;
     if (!state.ids.isOurs(replica)) continue;
     if (outcome.kind === 'applied' || isListed(id)) after[replica] ??= seq - 1;
-    else after[replica] = seq;
+    else after[replica] = Math.max(after[replica] ?? 0, seq);
   }
   if (asking !== undefined) after[asking] ??= state.settledSeq(asking);
   return after;
+}
+
+/**
+ * Call it before commits are dropped, because other tabs may still ask for their outcomes. An
+ * update whose conflict the user later dismisses or retries must not count as applied then.
+ */
+export function summaryOf(state: SettledHere): BaseSummary {
+  const after = appliedAfter(state);
+  const others = state.conflicts.list.flatMap(({ id }) => (id.replica in after ? id : []));
+  return { after, others };
 }
