@@ -11,6 +11,7 @@ new FakeBrowser().open();
 vi.stubGlobal('WebSocket', WebSocket);
 
 const Shelf = z.object({ id: z.string(), count: z.int() });
+const countIn = (tx: { shelf: { get(id: string): z.infer<typeof Shelf> | undefined } }) => tx.shelf.get('nails')?.count ?? 0;
 const app = defineApp({
   name: 'stock',
   version: 1,
@@ -20,8 +21,15 @@ const app = defineApp({
     take: mutation({
       args: z.int(),
       ifNeededIsRefused: 'reject',
-      check: (tx, count) => (tx.shelf.get('nails')?.count ?? 0) >= count || reject('too-few'),
-      apply: (tx, count) => tx.shelf.update('nails', { count: (tx.shelf.get('nails')?.count ?? 0) - count }),
+      check: (tx, count) => countIn(tx) >= count || reject('too-few'),
+      apply: (tx, count) => tx.shelf.update('nails', { count: countIn(tx) - count }),
+    }),
+    takeSome: mutation({
+      args: z.int(),
+      check: (tx, count) => countIn(tx) >= count,
+      apply: (tx, count) => tx.shelf.update('nails', { count: countIn(tx) - count }),
+      alternatives: (count) => [count - 1],
+      merge: (tx) => (countIn(tx) === 0 ? reject('none') : tx.shelf.update('nails', { count: 0 })),
     }),
   },
 });
@@ -30,7 +38,7 @@ let stores = 0;
 const retryIn = (stock: Space<typeof app>) => (stock.conflicts[0] ?? expect.unreachable()).retry();
 
 /** Ben has two tabs, which both list his attempt to take three nails from an empty shelf. */
-async function start() {
+async function start(name: 'take' | 'takeSome' = 'take') {
   const stage = await Stage.start(app);
   const ann = await (await stage.device('ann')).open('stock');
   const store = `stock-${stores++}`;
@@ -48,7 +56,7 @@ async function start() {
   async function mustList(count: number) {
     for (const tab of tabs) await expect.poll(() => [tab.pending().length, tab.conflicts.length], PATIENT).toEqual([0, count]);
   }
-  await tabs[0].mutate.take(3).until('committed');
+  await tabs[0].mutate[name](3).until('committed');
   await mustList(1);
   const fill = (count: number) => ann.mutate.fill(count).until('committed');
   const left = () => ann.read((tx) => tx.shelf.get('nails')?.count);
@@ -82,6 +90,29 @@ describe('a conflict that two tabs retry at once', () => {
     await retryInBoth();
     await stage.restore(backup);
     await mustList(2);
+    await Promise.all(tabs[0].conflicts.map((conflict) => conflict.retry().until('committed')));
+    expect(await left()).toBe(7);
+  });
+
+  test.each([['alternative', 2], ['merged', 1]])('is listed once if it ends as %s, with the rows that it wrote', async (kind, count) => {
+    const { tabs, fill, mustList, retryInBoth } = await start('takeSome');
+    await fill(count);
+    expect(await retryInBoth()).toMatchObject([{ kind }, { kind }]);
+    await mustList(1);
+    for (const tab of tabs) expect(tab.conflicts).toMatchObject([{ outcome: { kind }, effects: [{ row: { count: 0 } }] }]);
+  });
+
+  test('takes effect once if a restore had lost it, and both retries are rejected at first', async () => {
+    const { stage, tabs, fill, left, mustList, retryInBoth } = await start();
+    const backup = await stage.backUp();
+    tabs[0].conflicts[0]?.dismiss();
+    await fill(10);
+    await tabs[0].mutate.take(3).until('committed');
+    await stage.restore(backup);
+    for (const tab of tabs) await expect.poll(() => tab.conflicts, PATIENT).toMatchObject([{ outcome: { kind: 'rolled-back' } }]);
+    expect(await retryInBoth()).toMatchObject([{ code: 'too-few' }, { code: 'too-few' }]);
+    await mustList(2);
+    await fill(10);
     await Promise.all(tabs[0].conflicts.map((conflict) => conflict.retry().until('committed')));
     expect(await left()).toBe(7);
   });

@@ -60,7 +60,10 @@ export interface ConflictRecord {
   readonly refused: readonly UpdateId[];
   /** Set if this update was an undo: the update that it should undo. */
   readonly undoes?: UpdateId | undefined;
-  /** Set if this update was the retry of another conflict. */
+  /**
+   * Set if the request has had another id before: that of the conflict which this update retried,
+   * or its own first id. All conflicts of one request share it, so only one retry takes effect.
+   */
   readonly retries?: Needs['retries'];
   /**
    * Set if the server was restored from a backup and has lost the update: the id that the update
@@ -136,14 +139,15 @@ export interface Settlement {
 export function conflictRecord(
   entry: LogEntry, settled: Settlement, changed?: ConflictRecord['changed'],
 ): ConflictRecord {
-  const { update: { id, name, version, args, at: askedAt, needs }, attempt, refusedBelow } = entry;
+  const { update, attempt, refusedBelow } = entry;
+  const { id, name, version, args, at: askedAt, needs, formerly } = update;
   const { csn, at, outcome, obstacles } = settled;
   // A commit may also write rows of the server, whose tables begin with a dot.
   const effects = settled.effects.filter(({ table }) => table[0] !== '.');
   const refused = refusedBelow ?? [];
   return {
     id, csn, at, name, version, args, askedAt, attempt, outcome, effects, obstacles, refused,
-    undoes: needs?.undoes, retries: needs?.retries,
+    undoes: needs?.undoes, retries: needs?.retries ?? (formerly && { ...formerly, at: askedAt }),
     // With the first id, the server recognizes the update if a tab of an older version retries it.
     ...(changed && { changed, firstId: entry.firstId }),
     // A device keeps only a hash of the rows that a lost commit wrote.
