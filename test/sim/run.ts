@@ -30,7 +30,7 @@ import { checkLists } from './checks/lists.js';
 import { Moments } from './checks/moments.js';
 import { OrderHistory } from './checks/order-history.js';
 import { Parts } from './checks/parts.js';
-import { countRequests, UndoChecks } from './checks/repeats.js';
+import { checkRetries, countRequests, UndoChecks } from './checks/repeats.js';
 import { checkUniqueIds } from './checks/unique-ids.js';
 import { ServiceCheck } from './checks/service.js';
 import { ShownChecks } from './checks/shown.js';
@@ -421,6 +421,7 @@ class Run {
     checkMigrations(rows, this.#servers.isUpgraded);
     checkNeeds(truth);
     undos.check(truth, this.#coverage['an update is undone once']);
+    checkRetries(truth, this.#coverage['a retried conflict takes effect once']);
     orders.get(space)?.check(truth, this.#coverage['linearizable reads'], swarm.serverless !== undefined);
   }
 }

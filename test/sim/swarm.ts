@@ -371,6 +371,8 @@ export interface BrowserSwarm {
   readonly alone: number;
   /** Probability that all other tabs undo the last update at the moment when one tab freezes. */
   readonly undos: number;
+  /** Probability that the user retries a rejected conflict after writing, in one tab or in all. */
+  readonly retries: number;
   /** How often one of the tabs of a profile makes a linearizable read. */
   readonly readEveryMs: number;
 }
@@ -1224,6 +1226,7 @@ function drawBrowsers(random: Random, { count, tabsMax, restore }: BrowserRun): 
     offlineEveryMs: random.maybe(0.4, 6_000),
     alone: random.pick([0, 0.5]),
     undos: random.pick([0, 0.5]),
+    retries: random.fork('retries').pick([0, 0.5, 1]),
   };
 }
 

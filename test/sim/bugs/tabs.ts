@@ -14,6 +14,10 @@ const PAGES_WITHOUT_TABS: ListedBug['faults'] = {
   },
 };
 
+const MANY_RETRIES = {
+  rooms: ['blue'], mutateEveryMs: 250, burst: 1, browsers: { retries: 1, alone: 0, openEveryMs: 500 },
+};
+
 const bugs: readonly ListedBug[] = [
   {
     name: 'tabs-no-fence',
@@ -113,6 +117,24 @@ const bugs: readonly ListedBug[] = [
     file: `${server}/space/ledger/reissued.ts`,
     find: 'earlier?.find((one) => one.user === user)',
     put: 'earlier?.find((one) => one.user === user && false)',
+  },
+  {
+    name: 'tabs-retried-twice',
+    what: 'the server applies each retry of one conflict when several tabs ask for it',
+    breaks: 'a retried conflict takes effect once',
+    faults: MANY_RETRIES,
+    file: `${server}/space/ledger/first-ids.ts`,
+    find: 'return needs?.retries && identityUnder(RETRY_PREFIX, needs.retries, needs.retries.at);',
+    put: 'return undefined;',
+  },
+  {
+    name: 'tabs-retry-dropped',
+    what: 'the server takes the retries of all conflicts of a tab for one',
+    breaks: 'a retried conflict takes effect once',
+    faults: MANY_RETRIES,
+    file: `${server}/space/ledger/first-ids.ts`,
+    find: 'identityUnder(RETRY_PREFIX, needs.retries, needs.retries.at)',
+    put: 'identityUnder(RETRY_PREFIX, { ...needs.retries, seq: 1 }, 0)',
   },
   {
     name: 'tabs-receipt-left-behind',

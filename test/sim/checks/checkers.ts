@@ -64,7 +64,7 @@ export class Truth {
   readonly #seqByReplica = new Map<string, number>();
   /**
    * All commits, by the name and the arguments of their mutation. The simulated users never call a
-   * mutation twice with the same arguments.
+   * mutation twice with the same arguments, except to retry a conflict.
    */
   readonly #byWish = new Map<string, readonly CommitEntry[]>();
   /** The ids of all calls of `transact` that have changed the rows. */
@@ -375,11 +375,21 @@ export class Truth {
   }
 }
 
-type Call = Pick<Update, 'id' | 'formerly' | 'name' | 'args' | 'at'>;
+type Call = Pick<Update, 'id' | 'formerly' | 'name' | 'args' | 'at' | 'needs'>;
 
-/** The same text for all commits of one call. Without arguments, its first id and time must do. */
-const wishOf = ({ id, formerly = id, name, args, at }: Call): string =>
-  canonical(OVER_SPACES.has(name) || args === null ? [name, updateKey(formerly), at] : [name, args]);
+/**
+ * The same text for all commits of one call. Without arguments, its first id and time must do. So
+ * they must for a retry, which has the arguments of its conflict (see `checkRetries`).
+ */
+const wishOf = ({ id, formerly = id, name, args, at, needs }: Call): string =>
+  canonical(OVER_SPACES.has(name) || args === null || needs?.retries ? [name, updateKey(formerly), at] : [name, args]);
+
+/** True if an earlier retry of the same conflict has decided the outcome of this commit. */
+function repeatsRetry({ entries }: Truth, entry: CommitEntry): boolean {
+  const retries = entry.body?.needs?.retries;
+  return retries !== undefined && changesNothing(entry) && entries.slice(0, entry.csn - 1).some(({ body, outcome }) =>
+    outcome.kind !== 'rejected' && areEqual(body?.needs?.retries, retries) && areEqual(outcome, entry.outcome));
+}
 
 /** Peers get no detail of a mutation with other spaces, or with `server` rules as `arrange` has. */
 const hasPrivateDetail = (name: string): boolean => OVER_SPACES.has(name) || name === 'arrange';
@@ -684,6 +694,7 @@ export function checkCounters(truth: Truth, rows: RowsByTable): void {
     const firsts = [formerly, standInFor(formerly)].map((first) => `${updateKey(first)} ${at}`);
     if (needs?.undoes) firsts.push(`undo of ${updateKey(needs.undoes)}`);
     if (changesNothing(entry) && firsts.some((first) => counted.has(first))) continue;
+    if (repeatsRetry(truth, entry)) continue;
     for (const first of firsts) counted.add(first);
     // reason: arguments of the simulated app's own mutation.
     const { id, by, amount } = entry.body.args as { id: string; by?: number; amount?: number };
@@ -770,6 +781,7 @@ export function checkNeeds(truth: Truth): void {
     // Skip an update that was committed a second time. Its outcome is that of the first commit,
     // although it names the updates that it needs by other ids.
     if (body !== undefined && truth.asked({ ...body, id })[0] !== entry) continue;
+    if (repeatsRetry(truth, entry)) continue;
     const code = outcome.kind === 'rejected' ? outcome.code : '';
     // These rejections come before the server looks at what an update needs.
     if (isUnentitled(entry) || isInDoubt(entry)) continue;

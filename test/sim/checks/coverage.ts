@@ -8,6 +8,7 @@
 const UNITS = {
   'no request is applied twice': 'requests',
   'an update is undone once': 'undos',
+  'a retried conflict takes effect once': 'retries',
   'strict serializability': 'updates and reads over several spaces',
   'linearizable reads': 'reads',
   'a confirmed result stays': 'confirmed updates',
@@ -19,8 +20,10 @@ export type CountedCheck = keyof typeof UNITS;
 // reason: these are the keys of the literal above.
 export const COUNTED_CHECKS = Object.keys(UNITS) as readonly CountedCheck[];
 
-/** The checks that find work in any run with many features. The other one needs a busy mesh. */
-export const USUAL_CHECKS = COUNTED_CHECKS.filter((check) => check !== 'an update follows what its author saw in other homes');
+/** These need a busy mesh, or a rejection whose cause goes away. */
+const RARE_CHECKS: readonly CountedCheck[] = ['an update follows what its author saw in other homes', 'a retried conflict takes effect once'];
+/** The checks that find work in any run with many features. */
+export const USUAL_CHECKS = COUNTED_CHECKS.filter((check) => !RARE_CHECKS.includes(check));
 
 /** What one check has done. It is plain data, so that a worker thread can send it. */
 export interface Tally {

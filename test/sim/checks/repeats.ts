@@ -1,6 +1,6 @@
 /**
- * Checks that no update is undone twice, and counts how many requests were done twice. `Truth`
- * checks the requests themselves, as they are committed.
+ * Checks that no update is undone twice and that a retried conflict takes effect once, and counts
+ * how many requests were done twice. `Truth` checks the requests themselves, as they are committed.
  *
  * Two things guard against a repetition: the device remembers what it has done, and the server
  * recognizes what it has committed. So a repetition is excused only if faults have hit both of
@@ -10,7 +10,7 @@ import { updateKey, type CommitEntry } from '@oxbow/sdk/protocol';
 import { wishOf } from '../clients/wishes.js';
 import { userOf } from '../world/network.js';
 import type { Process } from '../world/world.js';
-import { changesNothing, firstIdOf, Violation, type Truth } from './checkers.js';
+import { areEqual, changesNothing, firstIdOf, Violation, type Truth } from './checkers.js';
 import { count, type Tally } from './coverage.js';
 
 const FORGOTTEN = 'it came again after its space was deleted';
@@ -20,6 +20,54 @@ export function countRequests(truth: Truth, tally: Tally): void {
   for (const entry of new Set(histories.flatMap(({ requests }) => requests))) {
     count(tally, histories.some(({ repeated }) => repeated.has(entry)) ? FORGOTTEN : undefined);
   }
+}
+
+const RETRIED_ONCE = 'a retried conflict takes effect once';
+/** Unless one of these mutations is rejected, it writes a row. */
+const ALWAYS_WRITING = new Set(['add', 'book', 'brittle', 'firstFree', 'give', 'move', 'pin', 'pinOrAsk', 'shift']);
+
+/**
+ * Among a request and its retries, the first commit that is not rejected must take effect, and the
+ * later ones must only repeat its outcome.
+ */
+export function checkRetries(truth: Truth, tally: Tally): void {
+  const counted = new Set<CommitEntry>();
+  for (const history of truth.histories) {
+    const effective = new Map<string, CommitEntry>();
+    for (const entry of history.entries) {
+      const request = requestOf(entry);
+      if (request === undefined || entry.outcome.kind === 'rejected') continue;
+      const first = effective.get(request);
+      if (first === undefined || !isIdle(entry)) effective.set(request, entry);
+      if (!isRetry(entry) && !(first && isRetry(first))) continue;
+      const excuse = excuseOfRetry(history, first, entry);
+      if (!counted.has(entry)) count(tally, excuse);
+      counted.add(entry);
+    }
+  }
+}
+
+function excuseOfRetry(history: Truth, first: CommitEntry | undefined, entry: CommitEntry): string | undefined {
+  const where = `${updateKey(entry.id)} at csn ${entry.csn}`;
+  if (first === undefined) {
+    if (!isIdle(entry) || !ALWAYS_WRITING.has(entry.body?.name ?? '')) return undefined;
+    throw new Violation(RETRIED_ONCE, `${where} has changed nothing, although no other retry came first`);
+  }
+  if (isIdle(entry) && areEqual(entry.outcome, first.outcome)) return undefined;
+  if (history.wasDeletedBetween(first, entry)) return FORGOTTEN;
+  throw new Violation(RETRIED_ONCE, `${where} has run after ${updateKey(first.id)} at csn ${first.csn}`);
+}
+
+const isRetry = ({ body }: CommitEntry): boolean => body?.needs?.retries !== undefined;
+const isIdle = (entry: CommitEntry): boolean => entry.parts === undefined && changesNothing(entry);
+
+/** The same text for a request and its retries. Like `undoneBy`, it prefers the wish to an id. */
+function requestOf({ id, body }: CommitEntry): string | undefined {
+  if (body === undefined) return undefined;
+  const { name, args, formerly = id, at, needs } = body;
+  const wish = args === null ? undefined : wishOf(args);
+  if (wish !== undefined) return `${name} ${String(wish)}`;
+  return `${updateKey(needs?.retries ?? formerly)} ${needs?.retries?.at ?? at}`;
 }
 
 export class UndoChecks {

@@ -40,6 +40,7 @@ export class Browsers implements Part {
   readonly #random: Random;
   readonly #turmoil: Turmoil;
   readonly #undos: Random;
+  readonly #retries: Random;
   readonly #profiles: readonly Profile[];
   #tabs: SimTab[] = [];
   #opened = 0;
@@ -53,6 +54,7 @@ export class Browsers implements Part {
     this.#random = seeds.fork('faults of browsers');
     this.#turmoil = new Turmoil(world, this.#random);
     this.#undos = seeds.fork('undos');
+    this.#retries = seeds.fork('retries');
     this.#profiles = Array.from({ length: browsers.count }, (_, index) => this.#profile(`p${index + 1}`));
   }
 
@@ -144,6 +146,8 @@ export class Browsers implements Part {
   }
 
   lastActs(): void {
+    // Many rejections only arrive when the faults are over.
+    for (const profile of this.#profiles) this.#maybeRetry(profile);
     for (const tab of this.#tabs) tab.openRest();
   }
 
@@ -186,7 +190,10 @@ export class Browsers implements Part {
     this.#setting.undos.hasTabs(profile.name);
     this.#openTab(profile);
     const anyTab = (which?: (tab: SimTab) => boolean): SimTab | undefined => this.#anyTab(profile, which);
-    turmoil.every(this.#setting.swarm.mutateEveryMs, () => anyTab()?.write());
+    turmoil.every(this.#setting.swarm.mutateEveryMs, () => {
+      anyTab()?.write();
+      this.#maybeRetry(profile);
+    });
     turmoil.every(this.#setting.swarm.sharing?.closeEveryMs ?? 0, () => anyTab()?.openOrClose());
     turmoil.every(swarm.readEveryMs, () => anyTab()?.read(this.#random));
     turmoil.every(swarm.openEveryMs, () => {
@@ -216,6 +223,17 @@ export class Browsers implements Part {
   /** Ends the browser of the profile with this name, if there is one. */
   switchOff(name: string): void {
     for (const profile of this.#profiles) if (profile.name === name) this.#quit(profile);
+  }
+
+  /** The user retries a rejected conflict in one tab, or at once in all tabs that list it. */
+  #maybeRetry(profile: Profile): void {
+    const random = this.#retries;
+    if (!random.chance(this.#swarm.retries)) return;
+    const listed = this.#open(profile).flatMap((tab) => tab.rejections());
+    if (listed.length === 0) return;
+    const chosen = random.pick(listed);
+    const retried = random.chance(0.5) ? [chosen] : listed.filter(({ key }) => key === chosen.key);
+    for (const { retry } of retried) retry();
   }
 
   /** The user reloads one of the pages. */

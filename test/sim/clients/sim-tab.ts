@@ -34,7 +34,7 @@ import { countIn, OpenSpace, shownBy, spaceId, type Viewer } from './open-space.
 import type { ProfileDisk } from './profile-disk.js';
 import { withPresence } from './presences.js';
 import { Undoer } from './undoer.js';
-import { drawMutation, drawPlain, unlessImpossible, type Drawn } from './workload.js';
+import { drawMutation, drawPlain, isRetried, unlessImpossible, type Drawn } from './workload.js';
 
 /** What the tabs of a browser profile share. */
 export interface Profile {
@@ -76,6 +76,12 @@ export interface Profile {
 export interface Made {
   readonly space: string;
   readonly receipt: Receipt;
+}
+
+export interface Rejection {
+  /** The same text in all tabs that list the conflict. */
+  readonly key: string;
+  readonly retry: () => void;
 }
 
 export interface TabParts {
@@ -396,6 +402,22 @@ export class SimTab implements Viewer, Customer {
     const receipt = open.replica.undo(id, this.process.clock.now());
     if (open.replica.insides.state.nextSeq !== nextSeq) this.#wrote(open, receipt);
     return receipt;
+  }
+
+  /** The conflicts that the user can retry in this tab, with the same arguments. */
+  rejections(): Rejection[] {
+    if (!this.canWrite || !this.isReady) return [];
+    const { rights } = this.#parts.setting;
+    const spaces = [...this.#spaces.values()].filter(({ open }) => rights.of(this.user, open.name) !== 'w');
+    return spaces.flatMap(({ open }) => open.replica.conflicts()
+      .filter((conflict) => isRetried(conflict) && conflict.version <= this.version)
+      .map(({ id }) => ({
+        key: `${open.name} ${updateKey(id)}`,
+        retry: () => {
+          this.#trace(`retries ${updateKey(id)} in ${open.name}`);
+          this.#wrote(open, open.replica.retry(id, undefined, this.process.clock.now()));
+        },
+      })));
   }
 
   /** Makes a linearizable read in one of the open spaces. */

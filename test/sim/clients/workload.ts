@@ -1,4 +1,5 @@
 /** Chooses at random what the simulated users do. */
+import type { ConflictRecord } from '../../../packages/sdk/src/replica/outcomes/conflict.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
 import type { ReadTx } from '@oxbow/sdk/model';
 import { OxbowError } from '@oxbow/sdk/protocol';
@@ -29,6 +30,13 @@ export function unlessImpossible<T>(undo: () => T): T | undefined {
     throw error;
   }
 }
+
+/** An editor makes new edits instead, and authors.ts expects each post and answer only once. */
+const NEVER_RETRIED = new Set(['write', 'post', 'answer']);
+
+/** Users retry what has surely not taken effect. They repeat an undo by undoing again. */
+export const isRetried = ({ name, outcome, undoes }: ConflictRecord): boolean =>
+  outcome.kind === 'rejected' && outcome.code !== 'maybe-applied' && undoes === undefined && !NEVER_RETRIED.has(name);
 
 /**
  * Draws a call of a mutation. Its argument `wish` makes the arguments of each call unique, so that
