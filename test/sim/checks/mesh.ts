@@ -72,7 +72,8 @@ export class MeshChecks {
     const message = decodePeerMessage(frame);
     const { now } = this.#setting.world;
     if (message.kind === 'signed-updates') {
-      for (const { signature } of message.updates) {
+      for (const update of message.updates) {
+        const signature = 'signature' in update ? update.signature : undefined;
         if (signature !== undefined && !this.#broughtAt.has(signature)) this.#broughtAt.set(signature, now);
       }
     } else if (message.kind === 'refused') {

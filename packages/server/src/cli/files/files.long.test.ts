@@ -118,6 +118,8 @@ test('prune keeps the files of a space whose rows cannot be decoded', async () =
   const snapshot: StateExport = {
     head: { ...whole.head, bytes: bytes.length },
     read: (_cursor, _bytesMax, done) => done({ bytes, next: undefined }),
+    digest: () => expect.unreachable(),
+    sharedDigest: () => expect.unreachable(),
     close: () => undefined,
   };
   const { report } = await saveBackup(backupBytes(snapshot, whole.head), path('damaged.backup'), '');
