@@ -245,6 +245,8 @@ describe.runIf(chromium !== undefined)('an office with real sign-in', () => {
 
     await signIn(fay, 'gus@example.com');
     await fay.inSync();
+    await fay.lookAtTheDay();
+    await fay.seesBooking('Late', 'committed');
     await fay.at('sign-out').click();
     await signIn(fay);
     await fay.waiting(1);
@@ -281,8 +283,10 @@ describe.runIf(chromium !== undefined)('an office with real sign-in', () => {
     const tab = await ben.page.context().newPage();
     await tab.goto(origin);
     await tab.getByTestId('board').waitFor();
+    await ben.goOffline();
     await ben.page.context().setOffline(true);
     await ben.at('sign-out').click();
+    await ben.at('leave-and-delete').click();
     for (const page of [ben.page, tab]) await page.getByTestId('sign-in-page').waitFor();
     expect(await ben.at('sign-in-problem').textContent()).toBe('');
     expect(await tab.evaluate(async () => (await indexedDB.databases()).map(({ name }) => name))).toEqual([]);
@@ -291,6 +295,36 @@ describe.runIf(chromium !== undefined)('an office with real sign-in', () => {
     await signIn(ben, 'dan@example.com');
     await ann.knows('Dan');
     expect([...ann.errors, ...ben.errors, ...cleo.errors]).toEqual([]);
+  });
+
+  it('asks before a sign-out deletes work that a restore has lost, and gets that work back', async () => {
+    await server.operate('backup');
+    const hal = await signIn(await visit('hal'));
+    await hal.lookAtTheDay();
+    await hal.book({ title: 'Audit', room: 'Kiln', from: '08:00', to: '09:00' });
+    await hal.seesBooking('Audit', 'committed');
+    await hal.inSync();
+
+    await server.kill();
+    await server.operate('restore');
+    await hal.page.locator('[data-testid=sync-status][data-link=offline]').waitFor();
+    await hal.at('sign-out').click();
+    await expect.poll(() => hal.at('leave-dialog').textContent()).toContain('may have the only copy');
+    await fitsPhone(hal, 'only copy');
+    await hal.page.getByRole('button', { name: 'Stay', exact: true }).click();
+
+    // Hal is connected again, but the backup doesn't know him.
+    await server.start();
+    await hal.page.getByText('You are no longer a member').filter({ visible: true }).waitFor();
+    await hal.at('sign-out').click();
+    await hal.page.getByRole('button', { name: 'Keep and sign out' }).click();
+    await hal.at('sign-in-page').waitFor();
+    await signIn(hal);
+
+    const ivy = await signIn(await visit('ivy'));
+    await ivy.lookAtTheDay();
+    await ivy.seesBooking('Audit', 'committed');
+    expect(hal.errors).toEqual([]);
   });
 
   it('has an office program that says so if the server refuses its token', async () => {

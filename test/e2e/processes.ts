@@ -2,9 +2,10 @@
  * Runs the calendar's servers as child processes. Tests can kill them at any moment, and start them
  * again on the same disk. They have the same pinned date as the calendar's pages.
  */
-import { spawn, type ChildProcess } from 'node:child_process';
+import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { WITH_PINNED_DATE } from './pinned-date.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -157,6 +158,12 @@ export class ProductionServer {
   async start(): Promise<void> {
     this.#child = node([`${root}packages/examples/calendar/production.mjs`], this.#folder);
     await printed(this.#child, /The calendar listens/);
+  }
+
+  async operate(command: 'backup' | 'restore'): Promise<void> {
+    const args = [`${root}packages/examples/calendar/operate.mjs`, command];
+    const env = { ...process.env, NODE_OPTIONS: WITH_PINNED_DATE };
+    await promisify(execFile)(process.execPath, args, { cwd: this.#folder, env });
   }
 
   async kill(): Promise<void> {

@@ -4,8 +4,13 @@ import {
   COOKIE_SECONDS_MAX, cookieText, readCookie, SIGN_IN_PATH, TOKEN_PATH, USER_COOKIE, userIn,
 } from '../addresses.js';
 import { rememberOffline } from '../stores/remembered.js';
+import { hasWork, mayDeleteOnlyCopy } from './copies.js';
 import { storeOf } from './open.js';
 import type { Session } from './session.js';
+
+export interface Leaving {
+  readonly discard?: boolean;
+}
 
 const SIGNED_OUT = 'signed-out';
 
@@ -52,16 +57,16 @@ export function followOtherTabs(): void {
 
 /**
  * Works offline too. It deletes the user's data from the browser, unless that has changes which the
- * server lacks, or unread notices of refused ones. Errors: those of `destroyStorage`.
+ * server lacks, or unread notices of refused ones. Data that may be the only copy is deleted only
+ * with `discard`, which means that the user has agreed. Errors: those of `destroyStorage`.
  */
-export async function signOut(session: Session): Promise<void> {
-  const hasWork = [session.team, session.own]
-    .some((space) => space.pending().length > 0 || space.conflicts.length > 0);
+export async function signOut(session: Session, { discard = false }: Leaving = {}): Promise<void> {
+  const isKept = hasWork(session) || (mayDeleteOnlyCopy(session) && !discard);
   const origin = new URL(location.origin);
   document.cookie = cookieText(origin, USER_COOKIE, SIGNED_OUT, COOKIE_SECONDS_MAX);
   otherTabs?.postMessage('changed');
   await session.close();
-  if (hasWork) return;
+  if (isKept) return;
   // After the next sign-in, the calendar has to be fetched again.
   rememberOffline(session.me, false);
   await destroyStorage(indexedDb(storeOf(session.me)));

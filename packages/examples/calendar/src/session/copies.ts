@@ -24,3 +24,19 @@ export async function copiesOf(session: Session): Promise<Copies> {
   const users = new Set(others.flatMap(({ user }) => user ?? []));
   return { onlyHere: here.onlyCount, asked: [...users].map(nameOf).sort() };
 }
+
+/** True if this device has changes that the server lacks, or unread notices of refused ones. */
+export const hasWork = ({ team, own }: Session): boolean =>
+  [team, own].some((space) => space.pending().length > 0 || space.conflicts.length > 0);
+
+/**
+ * True if signing out would delete data of which the server hasn't confirmed that it has a copy.
+ * After a restore, even synced work can be only on this device, and only the server can tell. A
+ * connection isn't enough for that, because the restored server may not know the user yet.
+ */
+export function mayDeleteOnlyCopy(session: Session): boolean {
+  const isConfirmed = [session.team, session.own]
+    .every(({ health }) => health.online && health.behind === 0 && health.stalled === undefined);
+  // Without real sign-in, leaving never deletes anything.
+  return session.hasRoles && !hasWork(session) && !isConfirmed;
+}

@@ -8,6 +8,8 @@ import type { PageUpdate } from '../installed/update.js';
 import {
   useColleagues, useManages, useMeetings, useNearby, useRooms, useSync,
 } from './status/hooks.js';
+import type { Leaving } from '../session/account.js';
+import { mayDeleteOnlyCopy } from '../session/copies.js';
 import type { Act, Session } from '../session/session.js';
 import type { Booking } from '../shapes.js';
 import { HOUR_MS } from '../time/clock.js';
@@ -59,7 +61,7 @@ export interface CalendarScreenProps {
   readonly group?: { readonly section: ReactNode; readonly banner: ReactNode };
   /** Signs the user in again under another name (useOneName.ts). Real sign-in has no such step. */
   onRename?(name: string): void;
-  onLeave(): void;
+  onLeave(how?: Leaving): void;
 }
 
 interface PartProps extends CalendarScreenProps {
@@ -107,7 +109,8 @@ function Side({ session, board, now, zone, group, open, tell, onLeave, onNew }: 
       onToggleRoom={board.toggleRoom}
       onOnlyRoom={board.onlyRoom}
       onLeave={() => {
-        if ([session.team, session.own].some((space) => space.pending().length > 0)) open('leave');
+        const isWaiting = [session.team, session.own].some((space) => space.pending().length > 0);
+        if (isWaiting || mayDeleteOnlyCopy(session)) open('leave');
         else onLeave();
       }}
       onNew={onNew}

@@ -1,7 +1,7 @@
 /** The whole page with real sign-in. It opens offline for whoever has signed in last. */
 import { useCallback, useState } from 'react';
 import type { Refusal } from '../addresses.js';
-import { signOut } from '../session/account.js';
+import { signOut, type Leaving } from '../session/account.js';
 import type { Session } from '../session/session.js';
 import { SignInButton } from './basics/SignInButton.js';
 import { ClockContext } from './basics/useClock.js';
@@ -47,7 +47,10 @@ function SignInPage({ heading, problem, isWrongAccount = false, onBack }: SignIn
   );
 }
 
-type SignedInProps = RootProps & { readonly me: string; onSignOut(session: Session): void };
+interface SignedInProps extends RootProps {
+  readonly me: string;
+  onSignOut(session: Session, how?: Leaving): void;
+}
 
 function SignedIn({ me, open, onSignOut, ...rest }: SignedInProps) {
   const [opening, retry] = useOpening(useCallback(() => open(me), [open, me]));
@@ -57,7 +60,7 @@ function SignedIn({ me, open, onSignOut, ...rest }: SignedInProps) {
   const session = opening.opened;
   return (
     <ClockContext value={clock}>
-      <CalendarScreen session={session} {...rest} onLeave={() => onSignOut(session)} />
+      <CalendarScreen session={session} {...rest} onLeave={(how) => onSignOut(session, how)} />
     </ClockContext>
   );
 }
@@ -66,9 +69,9 @@ export function OfficeRoot({ me, refused, ...props }: OfficeRootProps) {
   const { heading } = props;
   const [refusal, setRefusal] = useState(refused);
   const [leaving, setLeaving] = useState<{ readonly problem?: string }>();
-  const leave = (session: Session): void => {
+  const leave = (session: Session, how?: Leaving): void => {
     setLeaving({});
-    signOut(session).then(() => location.reload(), (error: unknown) => setLeaving({
+    signOut(session, how).then(() => location.reload(), (error: unknown) => setLeaving({
       problem: `You are signed out, but the calendar is still stored in this browser. Clear this site’s data to delete it. (${String(error)})`,
     }));
   };

@@ -2,22 +2,72 @@
  * Warns a user who wants to sign out or switch names while changes are waiting for the server. Each
  * user has its own store in the browser. The waiting changes would stay in the old store and not be
  * sent, and nobody would notice before the meeting. So would changes of others that only this
- * device carries.
+ * device carries. If nothing waits but the server can't confirm that, the user chooses whether
+ * signing out deletes the store.
  */
 import { usePending } from '@oxbow/sdk/react';
+import { useMemo } from 'react';
+import type { Leaving } from '../../session/account.js';
+import { mayDeleteOnlyCopy } from '../../session/copies.js';
 import type { Session } from '../../session/session.js';
 import { plural } from '../../time/clock.js';
 import { Dialog } from '../basics/Dialog.js';
+import { useStore } from '../basics/useStore.js';
 import { useSync } from '../status/hooks.js';
 import { isNothingLost, OnlyHere, useCopies } from './OnlyHere.js';
 
 export interface LeaveDialogProps {
   readonly session: Session;
-  onLeave(): void;
+  onLeave(how?: Leaving): void;
   onClose(): void;
 }
 
-export function LeaveDialog({ session, onLeave, onClose }: LeaveDialogProps) {
+export function LeaveDialog(props: LeaveDialogProps) {
+  const { session } = props;
+  const isInDoubt = useStore(useMemo(() => ({
+    get: () => mayDeleteOnlyCopy(session),
+    subscribe: (fn: () => void) => session.replica.health.subscribe(fn),
+  }), [session]));
+  return isInDoubt ? <KeepOrDelete {...props} /> : <Unsent {...props} />;
+}
+
+function KeepOrDelete({ onLeave, onClose }: LeaveDialogProps) {
+  return (
+    <Dialog
+      title="This device may have the only copy"
+      testId="leave-dialog"
+      onClose={onClose}
+      onSubmit={onLeave}
+    >
+      <p>
+        The server can’t confirm right now that it has all your work. If it was restored from a
+        backup, your latest changes may be only on this device, and deleting them here loses them
+        for good.
+      </p>
+      <p>
+        If you keep the calendar in this browser, they are sent when you sign in here again. Delete
+        it if other people use this computer and must not see it.
+      </p>
+      <footer className="dialog-foot">
+        <span className="grow" />
+        <button
+          type="button"
+          className="danger"
+          data-testid="leave-and-delete"
+          onClick={() => onLeave({ discard: true })}
+        >
+          Delete and sign out
+        </button>
+        <button type="submit" data-testid="leave">Keep and sign out</button>
+        <button type="button" className="primary" data-first onClick={onClose}>
+          Stay
+        </button>
+      </footer>
+    </Dialog>
+  );
+}
+
+function Unsent({ session, onLeave, onClose }: LeaveDialogProps) {
   const { decider } = session;
   const me = session.nameOf(session.me);
   const waiting = useSync(session).waiting.length;

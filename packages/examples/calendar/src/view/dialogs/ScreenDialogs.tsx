@@ -19,6 +19,7 @@ import { KeysDialog } from './KeysDialog.js';
 import { LeaveDialog } from './LeaveDialog.js';
 import { MembersDialog } from './MembersDialog.js';
 import { NearbyDialog } from '../nearby/NearbyDialog.js';
+import type { Leaving } from '../../session/account.js';
 import { stillBookedText } from '../../session/notices.js';
 import { keepsWords } from '../../session/private-words.js';
 import { provenanceOf } from '../booking/provenance.js';
@@ -56,7 +57,7 @@ export interface ScreenDialogsProps {
   undo(): void;
   open(panel: Panel): void;
   openAgenda(bookingId: string): void;
-  onLeave(): void;
+  onLeave(how?: Leaving): void;
 }
 
 function Booking({ session, dialog, board, now, act, offer, openAgenda }: ScreenDialogsProps) {
