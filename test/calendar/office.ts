@@ -39,7 +39,8 @@ export class Visitor {
     const response = await fetch(new URL(address, this.origin), { ...init, redirect: 'manual', headers: { cookie } });
     for (const line of response.headers.getSetCookie()) {
       const [, name = '', value = ''] = /^([^=]*)=([^;]*)/.exec(line) ?? [];
-      this.cookies.set(name, value);
+      if (line.includes('; Max-Age=0;')) this.cookies.delete(name);
+      else this.cookies.set(name, value);
     }
     return response;
   }

@@ -115,6 +115,28 @@ describe('signing in', () => {
     expect(other.user).toBeUndefined();
   });
 
+  it('succeeds in each of two tabs, and returns each to its own days', async () => {
+    const office = await startOffice();
+    const browser = new Visitor(office.origin);
+    const begin = (view: string): Promise<URL> => browser.signIn('ben@example.com', {
+      from: `/auth/sign-in?back=view%3D${view}`, lastPath: '/auth/callback',
+    });
+    const first = await begin('day');
+    const second = await begin('month');
+    expect((await browser.signIn('', { from: second.href })).search).toBe('?view=month');
+    expect((await browser.signIn('', { from: first.href })).search).toBe('?view=day');
+    expect((await browser.askForToken()).status).toBe(200);
+  });
+
+  it('succeeds after any number of abandoned attempts', async () => {
+    const office = await startOffice();
+    const browser = new Visitor(office.origin);
+    for (let count = 0; count < 15; count++) {
+      await browser.fetch(`/auth/sign-in?back=${'a'.repeat(1_000)}`);
+    }
+    expect((await browser.signIn('ben@example.com')).search).toBe('');
+  });
+
   it('tells the operator about a wrong client secret or issuer, while sessions go on', async () => {
     const office = await startOffice();
     const ann = await office.arrive('ann');

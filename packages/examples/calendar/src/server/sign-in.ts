@@ -17,7 +17,11 @@ import {
 } from './provider.js';
 import { mayEnter, type Settings } from './settings.js';
 
-const ATTEMPT_COOKIE = 'calendar-attempt';
+/** Each attempt has a cookie of its own, because several tabs may be at the provider at once. */
+const attemptCookie = (state: string): string => `calendar-attempt-${state}`;
+const ATTEMPT_STATES = /(?<=calendar-attempt-)[\w-]+(?==)/g;
+/** Each request carries the cookies of abandoned attempts, and headers have a limited size. */
+const ATTEMPTS_MAX = 4;
 const SESSION_COOKIE = 'calendar-session';
 
 const ATTEMPT_S = 30 * 60;
@@ -62,14 +66,19 @@ export class SignIn {
   }
 
   /** Sends the browser to the provider. */
-  async begin({ searchParams }: URL): Promise<Answer> {
+  async begin({ headers }: IncomingMessage, { searchParams }: URL): Promise<Answer> {
     const { settings, warn } = this.#parts;
     const attempt = { ...newAttempt(), search: (searchParams.get('back') ?? '').slice(0, 1_000) };
     try {
       const page = await loginPage(settings, attempt, searchParams.has('fresh'));
       const signed = await this.#sign('attempt', attempt, ATTEMPT_S);
-      const cookie = this.#hiddenCookie(ATTEMPT_COOKIE, signed, ATTEMPT_S);
-      return { status: 303, headers: { location: page.href, 'set-cookie': cookie } };
+      // Browsers send their oldest cookies first (RFC 6265 §5.4).
+      const abandoned = (headers.cookie?.match(ATTEMPT_STATES) ?? []).slice(0, 1 - ATTEMPTS_MAX);
+      const cookies = [
+        ...abandoned.map((state) => this.#hiddenCookie(attemptCookie(state), '', 0)),
+        this.#hiddenCookie(attemptCookie(attempt.state), signed, ATTEMPT_S),
+      ];
+      return { status: 303, headers: { location: page.href, 'set-cookie': cookies } };
     } catch (error) {
       warn('Nobody can sign in. Check OIDC_ISSUER, and whether the provider is running', error);
       return this.#backToPage(attempt.search, { refused: 'provider' });
@@ -79,8 +88,9 @@ export class SignIn {
   /** Takes the provider's answer, and starts a session if the person may enter. */
   async finish(backend: Backend, request: IncomingMessage, callback: URL): Promise<Answer> {
     const { settings, warn } = this.#parts;
-    const attempt = await this.#verify('attempt', this.#cookie(request, ATTEMPT_COOKIE));
-    if (attempt?.state !== callback.searchParams.get('state')) {
+    const state = callback.searchParams.get('state') ?? '';
+    const attempt = await this.#verify('attempt', this.#cookie(request, attemptCookie(state)));
+    if (attempt?.state !== state) {
       const why = 'It did not begin in this browser within the last half hour. If that happens to everybody, check that they open the calendar at ORIGIN.';
       return this.#refuse('', { refused: 'interrupted', why });
     }
@@ -102,7 +112,7 @@ export class SignIn {
     const session = await this.#sign('session', claims, SESSION_S);
     return this.#backToPage(attempt.search, {
       cookies: [
-        this.#hiddenCookie(ATTEMPT_COOKIE, '', 0),
+        this.#hiddenCookie(attemptCookie(state), '', 0),
         this.#hiddenCookie(SESSION_COOKIE, session, SESSION_S),
         cookieText(settings.origin, USER_COOKIE, userCookie, COOKIE_SECONDS_MAX),
       ],

@@ -120,7 +120,7 @@ export async function startCalendar(
     const path = address.pathname;
     if (request.method === 'POST') return path === TOKEN_PATH ? signIn.token(request) : undefined;
     if (request.method !== 'GET' && request.method !== 'HEAD') return undefined;
-    if (path === SIGN_IN_PATH) return signIn.begin(address);
+    if (path === SIGN_IN_PATH) return signIn.begin(request, address);
     if (path === CALLBACK_PATH) return signIn.finish(backend, request, address);
     if (path === '/healthz') return health();
     const [, owner, secret] = FEED_PATH.exec(path) ?? [];
