@@ -49,6 +49,7 @@ describe.runIf(chromium !== undefined)('the import of calendar files', () => {
     await chooseReview(ann, 10);
     expect(await ann.at('import-start').isDisabled()).toBe(true);
     await ann.at('import-location-choice').selectOption('room-kiln');
+    expect(await ann.at('import-start').textContent()).toBe('Import 1 booking');
     await ann.at('import-start').click();
     const bob = await arrive('bob');
     await bob.lookAtTheDay();
@@ -56,7 +57,12 @@ describe.runIf(chromium !== undefined)('the import of calendar files', () => {
 
     await chooseReview(bob, 14);
     expect(await bob.at('import-differing').textContent()).toMatch(/Review stays in Kiln, .*10:00.*The file has it in .*14:00.*It belongs to ann/);
+    expect(await bob.at('import-start').textContent()).toBe('Import');
     expect(await bob.barriers()).toEqual([]);
+
+    await ann.page.keyboard.press('Escape');
+    await chooseReview(ann, 14);
+    expect(await ann.at('import-start').textContent()).toBe('Update 1 booking');
     expect([...ann.errors, ...bob.errors]).toEqual([]);
   });
 

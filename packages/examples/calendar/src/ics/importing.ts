@@ -19,21 +19,15 @@ export interface ImportOptions extends PlanOptions {
 export interface RoomQuestion {
   readonly location: string;
   readonly rooms: readonly Room[];
-  readonly events: readonly CalendarEvent[];
 }
 
 export function roomQuestionsOf(
   events: readonly CalendarEvent[], rooms: readonly Room[],
 ): RoomQuestion[] {
-  const byLocation = new Map<string, CalendarEvent[]>();
-  for (const event of events) {
-    const same = byLocation.get(event.location);
-    if (same === undefined) byLocation.set(event.location, [event]);
-    else same.push(event);
-  }
-  return [...byLocation].flatMap(([location, same]) => {
+  const locations = new Set(events.map(({ location }) => location));
+  return [...locations].flatMap((location) => {
     const match = matchOf(location, rooms);
-    return match.kind === 'unsure' ? { location, rooms: match.rooms, events: same } : [];
+    return match.kind === 'unsure' ? { location, rooms: match.rooms } : [];
   });
 }
 

@@ -333,9 +333,12 @@ interface ChoicesProps {
   onFile(file: File | undefined): void;
 }
 
-function startText(count: number, gone: number): string {
-  if (count > 0) return `Import ${plural(count, 'booking')}`;
-  return gone > 0 ? `Remove ${plural(gone, 'booking')}` : 'Import';
+/** Counts only what the import will change, because most of a file may be booked already. */
+function startText({ fresh, moves, edits, gone }: Todo): string {
+  const changed = new Set([...moves, ...edits].map(({ id }) => id));
+  if (fresh.length > 0) return `Import ${plural(fresh.length, 'booking')}`;
+  if (changed.size > 0) return `Update ${plural(changed.size, 'booking')}`;
+  return gone.length > 0 ? `Remove ${plural(gone.length, 'booking')}` : 'Import';
 }
 
 function ImportProgress({ done, all }: { readonly done: number; readonly all: number }) {
@@ -469,7 +472,7 @@ export function ImportDialog(props: ImportDialogProps) {
       <Foot
         isStarted={progress !== undefined}
         {...{ done, isReady, onClose }}
-        label={startText(count, gone.length)}
+        label={todo === undefined ? 'Import' : startText(todo)}
         onUndo={props.onUndo}
       />
     </Dialog>

@@ -4,13 +4,13 @@ import { plural } from '../../time/clock.js';
 
 interface RoomQuestionsProps {
   readonly questions: readonly RoomQuestion[];
-  /** The id of the chosen room for each location. An empty id leaves its events out. */
+  /** The id of the chosen room for each location. An empty id leaves its new events out. */
   readonly answers: ReadonlyMap<string, string>;
   onAnswer(location: string, room: string): void;
 }
 
 export function RoomQuestions({ questions, answers, onAnswer }: RoomQuestionsProps) {
-  return questions.map(({ location, rooms, events }) => (
+  return questions.map(({ location, rooms }) => (
     <section key={location} className="question" data-testid="import-location">
       <label className="field">
         Which room is “{location}”?
@@ -19,7 +19,7 @@ export function RoomQuestions({ questions, answers, onAnswer }: RoomQuestionsPro
           onChange={(e) => onAnswer(location, e.target.value)}
           data-testid="import-location-choice"
         >
-          <option value="">No room: leave {plural(events.length, 'event')} out</option>
+          <option value="">No room: leave its new events out</option>
           {rooms.map(({ id, name, capacity }) => (
             <option key={id} value={id}>{name} ({plural(capacity, 'seat')})</option>
           ))}
