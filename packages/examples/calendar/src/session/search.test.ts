@@ -56,6 +56,15 @@ describe('the search', () => {
     expect(ids('zoe blaue')).toEqual([]);
   });
 
+  it('finds a meeting by the name of a guest, however a sharp s is spelled', async () => {
+    const team = await openTeam();
+    team.mutate.addPerson({ id: 'rene', name: 'René Groß', colour: '#123456' });
+    team.mutate.invite({ id: 'soon', by: 'ada', people: ['rene'] });
+    for (const query of ['groß', 'rene gross', 'GROẞ']) {
+      expect(idsIn(search(team, query))).toEqual(['soon']);
+    }
+  });
+
   it('leaves out bookings whose room was removed', async () => {
     const team = await openTeam();
     team.mutate.removeRoom({ id: 'loft' });

@@ -1,13 +1,14 @@
 /**
- * Finds bookings by words in the title, the room, the person, the notes and the agenda. The order
+ * Finds bookings by words in the title, the room, the people, the notes and the agenda. The order
  * of the words and their accents do not matter. Future bookings come first. A calendar can have
  * years of bookings, so the search goes in steps, and begins with those that it would list first.
  */
 import { bookingPages } from '../booking-pages.js';
 import { namerOf } from '../namesakes.js';
+import { searchForm } from '../search-form.js';
 import { withWords } from './private-words.js';
 import { agendaOf, type Team } from './reading.js';
-import { LENGTH_MAX_MS, type Booking, type PrivateWords, type Room } from '../shapes.js';
+import { guestsOf, LENGTH_MAX_MS, type Booking, type PrivateWords, type Room } from '../shapes.js';
 
 export interface Found {
   readonly booking: Booking;
@@ -30,9 +31,6 @@ export interface SearchResult {
 
 export const NOTHING_FOUND: SearchResult = { found: [], more: 0 };
 
-const plain = (text: string): string =>
-  text.normalize('NFD').replace(/\p{Diacritic}/gu, '').toLowerCase();
-
 /**
  * Future bookings first, the next one at the top. Then past bookings, the latest one at the top.
  */
@@ -46,17 +44,18 @@ const byNearness = (now: number) => (a: Booking, b: Booking): number => {
 export function* searchBookings(
   team: Pick<Team, 'query'>, query: string, { now, max, privateWords }: SearchOptions,
 ): Generator<SearchResult, SearchResult> {
-  const words = plain(query).split(/\s+/).filter((word) => word !== '');
+  const words = searchForm(query).split(/\s+/).filter((word) => word !== '');
   if (words.length === 0) return NOTHING_FOUND;
   const rooms = new Map(team.query((tx) => tx.room.all()).map((room) => [room.id, room]));
   const nameOf = team.query(namerOf);
 
   function matches({ booking, room, byName }: Found): boolean {
-    const text = plain(`${booking.title}\n${booking.notes}\n${room.name}\n${byName}`);
+    const people = [byName, ...guestsOf(booking).map(nameOf)];
+    const text = searchForm([booking.title, booking.notes, room.name, ...people].join('\n'));
     const missing = words.filter((word) => !text.includes(word));
     if (missing.length === 0) return true;
     // Each agenda gets a query of its own, because a page of long ones has too many rows for one.
-    const agenda = plain(team.query((tx) => agendaOf(tx, booking.id)));
+    const agenda = searchForm(team.query((tx) => agendaOf(tx, booking.id)));
     return missing.every((word) => agenda.includes(word));
   }
 

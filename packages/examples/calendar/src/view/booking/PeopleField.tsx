@@ -4,6 +4,7 @@
  * is busy, as far as this device knows.
  */
 import { useId, useState } from 'react';
+import { searchForm } from '../../search-form.js';
 import { PEOPLE_MAX, takesPart, type Booking, type Slot } from '../../shapes.js';
 import type { Known } from './fields.js';
 import { useClock } from '../basics/useClock.js';
@@ -59,10 +60,10 @@ export function PeopleField({ invited, slot, self, known, onChange }: PeopleFiel
   const [typed, setTyped] = useState('');
   const { others, me } = known;
   const isLong = others.length > SHORT_LIST;
-  const wanted = typed.trim().toLowerCase();
+  const wanted = searchForm(typed.trim());
   // A long list begins with those who were invited already. It keeps its order when the user ticks.
   const [first] = useState(isLong ? invited : []);
-  const shown = others.filter(({ name }) => name.toLowerCase().includes(wanted))
+  const shown = others.filter(({ name }) => searchForm(name).includes(wanted))
     .sort((a, b) => Number(first.includes(b.id)) - Number(first.includes(a.id)));
   const near = slot === undefined ? [] : known.bookingsBetween(slot.start, slot.end);
   const meetings = near.filter(({ id }) => id !== self);
