@@ -9,6 +9,9 @@ import type { tables } from './tables.js';
 
 type Rows = Pick<ReadTx<typeof tables>, 'person' | 'member'>;
 
+/** How much of a user's ID the page shows. */
+export const ID_CHARS = 6;
+
 const lookOf = (name: string): string => name.normalize('NFKC').toLowerCase().replace(/\s+/g, ' ');
 
 /** Adds a detail to each name that several people have, if there is such a detail. */
@@ -28,7 +31,7 @@ export function distinctPeople(tx: Rows): Person[] {
   const marked = tx.person.all().map((person) =>
     (tx.member.get(person.id)?.isFormer ? { ...person, name: `${person.name} (former account)` } : person));
   const withAddresses = toldApart(marked, (id) => tx.member.get(id)?.email);
-  return toldApart(withAddresses, (id) => (tx.member.has(id) ? id.slice(0, 6) : undefined));
+  return toldApart(withAddresses, (id) => (tx.member.has(id) ? id.slice(0, ID_CHARS) : undefined));
 }
 
 /** Returns a function that gives the name for a user's id, or the id if the user is unknown. */

@@ -1,7 +1,8 @@
 /** Lets an administrator appoint other administrators, remove people, and let them back in. */
 import { useLive } from '@oxbow/sdk/react';
 import { useState } from 'react';
-import { namerOf } from '../../namesakes.js';
+import { ID_CHARS, namerOf } from '../../namesakes.js';
+import { searchForm } from '../../search-form.js';
 import type { Session } from '../../session/session.js';
 import type { Member, Role } from '../../shapes.js';
 import { Dialog } from '../basics/Dialog.js';
@@ -35,7 +36,9 @@ function MemberItem({ session, member, isWaiting, onRole }: MemberItemProps) {
     <li data-testid="member" data-email={email} data-role={role} data-waiting={isWaiting}>
       <div className="grow">
         <strong dir="auto">{name}</strong>
-        <p className="hint">{ROLES[role]}{id === session.me && ' (you)'} · {email}</p>
+        <p className="hint">
+          {ROLES[role]}{id === session.me && ' (you)'} · {email} · ID {id.slice(0, ID_CHARS)}
+        </p>
         {isWaiting && <p className="hint is-taken">This takes effect when the server has it.</p>}
       </div>
       {isAsking && (
@@ -76,8 +79,10 @@ export function MembersDialog({ session, onClose }: MembersDialogProps) {
   const confirmed = useLive(team, (tx) => tx.member.all(), [], { view: 'committed' });
   const [problem, setProblem] = useState<string>();
   const [typed, setTyped] = useState('');
-  const wanted = typed.trim().toLowerCase();
-  const shown = members.filter(({ name, email }) => `${name}\n${email}`.toLowerCase().includes(wanted));
+  const wanted = searchForm(typed.trim());
+  const shown = members.filter(({ id, name, email }) =>
+    searchForm(`${name}\n${email}`).includes(wanted)
+    || (wanted.length >= ID_CHARS && searchForm(id).startsWith(wanted)));
   return (
     <Dialog title="Members" testId="members-dialog" onClose={onClose} onSubmit={onClose}>
       <p className="hint">
