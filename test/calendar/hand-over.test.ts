@@ -83,6 +83,13 @@ describe('a meeting that is handed over', () => {
     expect(await organiserFor(ben)).toBe(cleo.me);
   });
 
+  it('to the administrator who does it is told as taking over', async () => {
+    const { ann, ben } = await bensBookings();
+    ann.handOver('meeting', ann.me, false);
+    await settle(ann, ben);
+    expect(await toldTo(ben)).toEqual([`${ben.nameOf(ann.me)} has taken over “meeting”`]);
+  });
+
   it('by an administrator is news to both organisers, and an undo restores its guests', async () => {
     const { ann, ben, cleo } = await bensBookings();
     ann.steps.group({ words: 'Handed over' }, () => ann.handOver('meeting', cleo.me, false));

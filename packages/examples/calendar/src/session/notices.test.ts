@@ -135,7 +135,7 @@ describe('a notice', () => {
     );
     expect(notice.headline).toBe('“Sync” was not booked');
     expect(notice.text).toMatch(
-      /^Blue is taken by “Stand-up” \(Ada\), .* None of your alternatives was free either\.$/,
+      /^Blue is taken by “Stand-up” \(Ada\), .* None of your alternatives worked either\.$/,
     );
   });
 

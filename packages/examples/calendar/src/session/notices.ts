@@ -230,7 +230,7 @@ function reasonText(
 ): string {
   const { code = facts.outcome.kind, detail } = facts.outcome;
   const others =
-    (asked.orElse?.length ?? 0) > 0 ? ' None of your alternatives was free either.' : '';
+    (asked.orElse?.length ?? 0) > 0 ? ' None of your alternatives worked either.' : '';
   // A rejection that another device has brought may lack its detail.
   if (detail === undefined) return plainReason(code);
   if (code === 'room-taken') {
@@ -541,7 +541,9 @@ export function newsNotice(news: News | HandOverNews, names: Names): Notice {
   if (news.kind === 'handed') {
     const isTaker = news.taker === names.me;
     const taker = isTaker ? 'you' : names.personName(news.taker);
-    const headline = `${who} has handed ${quoted(title)} over to ${taker}`;
+    const headline = news.taker === news.by
+      ? `${who} has taken over ${quoted(title)}`
+      : `${who} has handed ${quoted(title)} over to ${taker}`;
     const text = `It is in ${where(slot)}. You are ${isTaker ? 'now' : 'no longer'} its organiser.`;
     return { ...common, kind: 'invited', headline, text };
   }
