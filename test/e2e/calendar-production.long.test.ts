@@ -297,6 +297,31 @@ describe.runIf(chromium !== undefined)('an office with real sign-in', () => {
     expect([...ann.errors, ...ben.errors, ...cleo.errors]).toEqual([]);
   });
 
+  it('says that a sign-out keeps the calendar until a refused change has been read', async () => {
+    const kim = await signIn(await visit('kim'));
+    const slot = { room: 'Kiln', from: '07:00', to: '07:30' };
+    await kim.lookAtTheDay();
+    await kim.knows('Ann');
+    await kim.goOffline();
+    await kim.book({ title: 'Second', ...slot });
+    await ann.lookAtTheDay();
+    await ann.book({ title: 'First', ...slot });
+    await ann.inSync();
+    await kim.goOnline();
+    await kim.inSync();
+    await kim.at('sign-out').click();
+    await expect.poll(() => kim.at('leave-dialog').textContent()).toContain('will stay in this browser');
+    await kim.page.getByRole('button', { name: 'Stay', exact: true }).click();
+
+    await kim.isTold(1);
+    await kim.at('notice-dismiss').click();
+    await kim.page.keyboard.press('Escape');
+    await kim.at('sign-out').click();
+    await kim.at('sign-in-page').waitFor();
+    expect(await kim.page.evaluate(() => indexedDB.databases())).toEqual([]);
+    await kim.page.context().close();
+  });
+
   it('asks before a sign-out deletes work that a restore has lost, and gets that work back', async () => {
     await server.operate('backup');
     const hal = await signIn(await visit('hal'));

@@ -29,6 +29,11 @@ export async function copiesOf(session: Session): Promise<Copies> {
 export const hasWork = ({ team, own }: Session): boolean =>
   [team, own].some((space) => space.pending().length > 0 || space.conflicts.length > 0);
 
+/** True if unread notices of refused changes are all that keeps a sign-out from deleting data. */
+export const isKeptForRefusals = (session: Session): boolean =>
+  session.hasRoles && hasWork(session)
+  && [session.team, session.own].every((space) => space.pending().length === 0);
+
 /**
  * True if signing out would delete data of which the server hasn't confirmed that it has a copy.
  * After a restore, even synced work can be only on this device, and only the server can tell. A

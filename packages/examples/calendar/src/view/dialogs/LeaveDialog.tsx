@@ -8,7 +8,7 @@
 import { usePending } from '@oxbow/sdk/react';
 import { useMemo } from 'react';
 import type { Leaving } from '../../session/account.js';
-import { mayDeleteOnlyCopy } from '../../session/copies.js';
+import { isKeptForRefusals, mayDeleteOnlyCopy } from '../../session/copies.js';
 import type { Session } from '../../session/session.js';
 import { plural } from '../../time/clock.js';
 import { Dialog } from '../basics/Dialog.js';
@@ -24,11 +24,40 @@ export interface LeaveDialogProps {
 
 export function LeaveDialog(props: LeaveDialogProps) {
   const { session } = props;
-  const isInDoubt = useStore(useMemo(() => ({
-    get: () => mayDeleteOnlyCopy(session),
+  const Question = useStore(useMemo(() => ({
+    get: () => questionFor(session),
     subscribe: (fn: () => void) => session.replica.health.subscribe(fn),
   }), [session]));
-  return isInDoubt ? <KeepOrDelete {...props} /> : <Unsent {...props} />;
+  return <Question {...props} />;
+}
+
+function questionFor(session: Session) {
+  if (mayDeleteOnlyCopy(session)) return KeepOrDelete;
+  return isKeptForRefusals(session) ? Refused : Unsent;
+}
+
+function Refused({ onLeave, onClose }: LeaveDialogProps) {
+  return (
+    <Dialog
+      title="Some changes were refused"
+      small
+      testId="leave-dialog"
+      onClose={onClose}
+      onSubmit={onLeave}
+    >
+      <p>
+        Your notifications may have the only copy of what you wrote, so the calendar will stay in
+        this browser. If other people use this computer, dismiss them before you sign out.
+      </p>
+      <footer className="dialog-foot">
+        <span className="grow" />
+        <button type="submit" data-testid="leave">Keep and sign out</button>
+        <button type="button" className="primary" data-first onClick={onClose}>
+          Stay
+        </button>
+      </footer>
+    </Dialog>
+  );
 }
 
 function KeepOrDelete({ onLeave, onClose }: LeaveDialogProps) {
