@@ -214,6 +214,10 @@ describe.runIf(chromium !== undefined)('an office with real sign-in', () => {
     expect(events.map(({ start }) => start.toISOString()).sort().slice(-2)).toEqual(['2027-10-27T09:00:00.000Z', '2027-11-24T10:00:00.000Z']);
 
     await ann.at('members').click();
+    // A feed's address has the ID by which the status of a recovery names its owner.
+    const id = new URL(feed).pathname.split('/')[2] ?? '';
+    const entry = ann.at('member').filter({ hasText: 'Cleo' });
+    expect(await entry.textContent()).toContain(`ID ${id.slice(0, 6)}`);
     await ann.page.getByLabel('Remove: Cleo').click();
     await fitsPhone(ann, 'members');
     await ann.at('confirm-remove').click();
