@@ -182,6 +182,17 @@ describe.runIf(chromium !== undefined)('the starter', () => {
     await page.getByRole('heading', { name: 'You are signed out' }).waitFor();
   });
 
+  test('asks before signing out if the server does not answer, although the page still shows Online', async () => {
+    const { stage } = await start();
+    const link = await stage.link();
+    const page = await open(link.url, `localStorage.setItem('oxbow-app-user', '${ANN}')`);
+    await job(page, 'Hall').waitFor();
+    await mustShow(page, 'Ann · Online');
+    link.holdsAnswers = true;
+    expect(await pressAndAnswer(page, 'Sign out', 'dismiss')).toContain('it may have the only copy of your latest work');
+    expect(await titles(page)).toEqual(['Hall']);
+  });
+
   test('marks refused typing in a form, keeps it without its notice, and names the rows in a notice', async () => {
     const { page, other, mustEndWith } = await start();
     await setOffline(page, true);

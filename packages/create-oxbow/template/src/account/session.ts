@@ -135,11 +135,9 @@ export async function signOut(user: User, { discard = false } = {}): Promise<voi
     if (!confirm('You will lose the work that you did as a guest. Sign out anyway?')) return;
   }
   try {
-    const isOffline = !client.replicaOf(id)?.health.online;
-    if (!discard && isOffline) {
-      if (!confirmLossOffline(await client.unsentWork(id), 'Sign out anyway?')) return;
-    }
-    const result = await client.signOut(id, { discard: discard || isOffline });
+    const isInDoubt = !discard && !(await reachesServer(id));
+    if (isInDoubt && !confirmLossOffline(await client.unsentWork(id), 'Sign out anyway?')) return;
+    const result = await client.signOut(id, { discard: discard || isInDoubt });
     if (result.kind === 'refused') {
       if (!confirmLoss(result, 'Sign out anyway?')) return;
       await client.signOut(id, { discard: true });
@@ -151,6 +149,18 @@ export async function signOut(user: User, { discard = false } = {}): Promise<voi
   trial?.end();
   localStorage.setItem(SIGN_OUT_KEY, id);
   remember(null);
+}
+
+/** `health.online` alone proves nothing, because it stays true for a while after a server dies. */
+async function reachesServer(id: string): Promise<boolean> {
+  const replica = client.replicaOf(id);
+  if (!replica?.health.online) return false;
+  try {
+    await replica.read([homeSpace(id)], () => undefined);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 /**
