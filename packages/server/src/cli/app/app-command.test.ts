@@ -5,7 +5,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { ends, filesBelow, newSite } from '../files/testing/files-site.js';
 
 /** A real disk cannot be filled without root. This one is full below the folder `fullBelow`. */
-const disk = vi.hoisted(() => ({ fullBelow: '' }));
+const disk = vi.hoisted(() => ({ fullBelow: '', mounted: '' }));
 vi.mock('node:fs/promises', async (original) => {
   const real = await original<typeof promises>();
   async function statfs(path: string) {
@@ -13,6 +13,16 @@ vi.mock('node:fs/promises', async (original) => {
     return { ...await real.statfs(path), ...(isFull && { bavail: 0 }) };
   }
   return { ...real, statfs };
+});
+
+/** Mounting needs root too. Linux refuses to rename a mount point. */
+vi.mock('node:fs', async (original) => {
+  const real = await original<typeof fs>();
+  function renameSync(from: string, to: string) {
+    if (from !== disk.mounted) return real.renameSync(from, to);
+    throw Object.assign(new Error(`EBUSY: resource busy or locked, rename '${from}'`), { code: 'EBUSY', syscall: 'rename' });
+  }
+  return { ...real, renameSync };
 });
 
 function fillDiskBelow(folder: string): void {
@@ -57,6 +67,22 @@ test('a restore brings back rows, uploads and own files, and moves the present o
   const { member, door } = await serve({ data: path('app/sync') });
   expect(await (await member('team')).files.download(photo.id)).toEqual(photo.bytes);
   expect(await ends(0, 'recovery', 'status', ...door)).toContain('The waiting period ends');
+});
+
+test.each(['sync', 'secret'])('a restore that cannot move %s aside leaves the app as it was, and able to start', async (name) => {
+  const { path, server, backUp, restore } = await startApp();
+  await backUp(0);
+  await server.close();
+  fs.writeFileSync(path('app/accounts'), 'ann, ben');
+  const before = fs.readdirSync(path('app'));
+  disk.mounted = path(`app/${name}`);
+  expect(await restore(1)).toMatch(/mount that whole folder instead.*Your data is unchanged/s);
+  expect(fs.readdirSync(path('app'))).toEqual(before);
+  expect(fs.readFileSync(path('app/accounts'), 'utf8')).toBe('ann, ben');
+
+  fs.writeFileSync(path('app/restore-unfinished'), '');
+  await restore(1);
+  expect(fs.existsSync(path('app/restore-unfinished'))).toBe(true);
 });
 
 test('only a whole backup of the same data replaces an older one', async () => {

@@ -6,7 +6,7 @@
 import * as fs from 'node:fs';
 import { basename, join } from 'node:path';
 import { ensureFolder, removePath, renameOver, syncFile, syncFolder } from '@oxbow/sdk/disk';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { errorMessage, OxbowError } from '@oxbow/sdk/protocol';
 import { restoreData } from '../../backup/backup-data.js';
 import { lockData, type DataLock } from '../../drivers/disk/data-lock.js';
 import { FolderStore } from '../../drivers/files/folder-store.js';
@@ -134,24 +134,46 @@ async function stage(
 }
 
 function swapIn(staged: string, ownFiles: readonly string[], folder: string): void {
-  fs.writeFileSync(join(folder, RESTORE_MARK), '');
+  const mark = join(folder, RESTORE_MARK);
+  const wasInterrupted = fs.existsSync(mark);
+  fs.writeFileSync(mark, '');
   syncFolder(folder);
-  // On a new machine, the data directory has nothing but the lock of this command.
-  const sync = join(folder, SYNC);
-  if (fs.readdirSync(sync).every((name) => name === 'lock')) removePath(sync);
-
-  const journals = ownFiles.flatMap((name) => JOURNALS.map((ending) => name + ending));
-  const present = [SYNC, ...ownFiles, ...journals, ADMIN_URL]
-    .filter((name) => fs.existsSync(join(folder, name)));
-  if (present.length > 0) {
-    const aside = join(folder, `before-restore-${timeAsName()}`);
-    ensureFolder(aside);
-    for (const name of present) renameOver(join(folder, name), join(aside, name));
-    syncFolder(aside);
-    say(`The earlier data is in ${aside}. Delete it when you no longer need it.`);
+  const obstacle = moveAside(ownFiles, folder);
+  if (obstacle !== undefined) {
+    // The mark would keep the app from starting, although its data is as before.
+    if (!wasInterrupted) fs.unlinkSync(mark);
+    syncFolder(folder);
+    throw withUnchangedData(obstacle);
   }
   for (const name of [SYNC, ...ownFiles]) renameOver(join(staged, name), join(folder, name));
   syncFolder(folder);
-  fs.unlinkSync(join(folder, RESTORE_MARK));
+  fs.unlinkSync(mark);
   syncFolder(folder);
+}
+
+/** Moves all of the present data, or else none of it and returns why. */
+function moveAside(ownFiles: readonly string[], folder: string): OxbowError | undefined {
+  const journals = ownFiles.flatMap((name) => JOURNALS.map((ending) => name + ending));
+  const present = [SYNC, ...ownFiles, ...journals, ADMIN_URL]
+    .filter((name) => fs.existsSync(join(folder, name)));
+  const aside = join(folder, `before-restore-${timeAsName()}`);
+  const moved: string[] = [];
+  try {
+    ensureFolder(aside);
+    for (const name of present) {
+      renameOver(join(folder, name), join(aside, name));
+      moved.push(name);
+    }
+  } catch (error) {
+    for (const name of moved) renameOver(join(aside, name), join(folder, name));
+    removePath(aside);
+    return refusal(`Cannot move the present data aside: ${errorMessage(error)}. If a volume or a file is ` +
+      `mounted inside '${folder}', unmount it, and mount that whole folder instead.`);
+  }
+  syncFolder(aside);
+  // On a new machine, the data directory has nothing but the lock of this command.
+  const isNew = moved.length === 1 && fs.readdirSync(join(aside, SYNC)).every((name) => name === 'lock');
+  if (isNew) removePath(aside);
+  else say(`The earlier data is in ${aside}. Delete it when you no longer need it.`);
+  return undefined;
 }
