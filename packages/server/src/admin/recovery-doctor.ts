@@ -16,9 +16,11 @@ export function recoveryText(report: RecoveryReport): string {
   if (endsAt === undefined) return 'There is no recovery, because this data was not restored or accepted with --recover.';
   const time = timeText(endsAt);
   const held = report.holdsNewWork === true ? ' New work is held until then.' : '';
-  return `Lost updates: ${returned} came back, ${waiting} wait, ${rejected} rejected. ` + (isWaiting
+  const rest = waiting > 0 ? ' The updates that still wait will run shortly, even if earlier work stays missing.' : '';
+  const counts = `${returned} came back, ${waiting} wait, ${rejected} rejected`;
+  return `Lost updates since the server started: ${counts}. ` + (isWaiting
     ? `The waiting period ends at ${time}, or with \`oxbow recovery end\`.${held}`
-    : `The waiting period ended at ${time}.`);
+    : `The waiting period ended at ${time}.${rest}`);
 }
 
 /** A server of version 0.6 only counts. Names are quoted, because they come from devices. */
