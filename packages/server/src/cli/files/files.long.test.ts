@@ -189,6 +189,8 @@ test('a space goes from a backup into a running server under a new name, with it
   expect(await ends(1, ...exporting, '--backup', path('a.backup'), ...door)).toContain('With --backup, leave out');
   writeFileSync(path('cut.backup'), readFileSync(path('a.backup')).subarray(0, -10));
   expect(await ends(1, ...exporting, '--backup', path('cut.backup'))).toContain('bad-snapshot');
+  expect(await ends(1, 'space', 'export', 'team', '--backup', path('a.backup'), '--to', path('none.jsonl'), '--files-store', 'bytes', '--files', path('none')))
+    .toContain('begin the path of a folder with / or ./');
   await ends(0, ...exporting, '--backup', path('a.backup'), '--files-store', path('bytes'), '--files', path('out'));
   expect(readFileSync(path('team.jsonl'), 'utf8')).not.toContain('another team');
 

@@ -49,6 +49,10 @@ export function s3Of(url: string | undefined, flags: S3Flags): S3Options | undef
     if ((endpoint ?? region ?? id ?? file) === undefined) return undefined;
     throw new OxbowError('config-invalid', 'Cannot use --s3-… without a store: name it as s3://bucket/prefix, too.');
   }
+  if (!url.includes('://')) {
+    const cure = 'begin the path of a folder with / or ./, or give s3://bucket/prefix';
+    throw new OxbowError('config-invalid', `Cannot tell where the files are: ${cure}.`);
+  }
   const secretAccessKey = file === undefined ? '' : readSecret(file, 'S3 secret');
   return {
     url,
