@@ -31,6 +31,16 @@ test('a backup of the starter of 0.10 restores with its account, text and photo,
   expect(site.saved()).toEqual([released, expect.any(String)]);
 }, TEST_MS);
 
+test('a restore that has no room for its last step says why, without a stack trace', async () => {
+  const site = await newSite(built);
+  fs.cpSync(join(root, 'test/released/54f7f68c/starter-backups'), site.backups, { recursive: true });
+  // The rows fit into 4 MB, but the first file of the server's log doesn't.
+  const result = await site.run('ulimit -f 8192 && npm run restore');
+  expect(result).toEqual(failure('Your data is unchanged'));
+  expect(result.output).toMatch(/log-0+1.*EFBIG/);
+  expect(result.output).not.toContain('"stack"');
+}, TEST_MS);
+
 test('a restore repeats a deletion, unless it leaves out the recovery', async () => {
   const site = await newSite(built);
   let running = await site.start();

@@ -50,9 +50,12 @@ export async function endAllLinksInFolder(data: string): Promise<number> {
     backendToken: token,
     limits,
     dev: false,
-    logger: createLogger({ level: 'error' }),
-    // The logger has printed the cause, and the replica would wait for this server for ever.
-    onFailure: () => process.exit(1),
+    logger: createLogger({ level: 'silent' }),
+    onFailure: (error) => {
+      console.error(error.message);
+      // The replica would wait for this server for ever.
+      process.exit(1);
+    },
   });
   try {
     const { url } = await sync.listen();
