@@ -102,7 +102,7 @@ test('a deleted workspace comes back with its text and photo for one admin, whil
   text.flush();
   text.close();
   await addMember(phone, copy, ben, 'member');
-  expect(await restoreFor('ann')).toEqual(success(`has the ID ${copy}`));
+  expect(await restoreFor('ann')).toEqual(success(`was made before. "Archive (restored)" has the ID ${copy}`));
   expect(await readJob(await site.device(ben), copy)).toEqual({ ...job, text: 'Bring the long ladder.' });
 
   await phone.home.mutate.deleteWorkspace({ workspace: copy }).until('committed');
@@ -112,6 +112,7 @@ test('a deleted workspace comes back with its text and photo for one admin, whil
 
 test('an admin gets no copy after losing their role or their account, and the original stays as it is', async () => {
   const site = await newSite(built);
+  expect(await site.run('npm run admin person ann@example.com')).toEqual(failure('There are no accounts in'));
   await site.start();
   const ann = await site.signUp('Ann');
   const ben = await site.signUp('Ben');
@@ -142,6 +143,9 @@ test('an admin gets no copy after losing their role or their account, and the or
   // Now only the newer backup knows that Ben has lost his role.
   await ann.home.mutate.deleteWorkspace({ workspace: id }).until('committed');
   expect(await restoreFor('ben')).toEqual(failure('has since stopped being its admin'));
+  const newer = site.saved()[1] ?? '';
+  fs.truncateSync(join(site.backups, newer, 'rows.backup.gz'), 100);
+  expect(await restoreFor('ben')).toEqual(failure(`last members in ${newer}. If it is damaged, move its folder`));
 }, TEST_MS);
 
 test('a removal waits behind an absent teammate, whom the status names, unless the admin repeats it as the page says', async () => {

@@ -1,5 +1,5 @@
 /** Reads the accounts, and the workspaces in the running app and in its backups. */
-import { statSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { homeSpace, workspaceSpace } from '@oxbow/sdk/workspaces';
 import type { FormerWorkspaceRow, MemberRow, WorkspaceRow } from '@oxbow/sdk/workspaces';
@@ -18,7 +18,7 @@ export interface Account {
 export function findAccount(addressOrId: string): Account | undefined {
   const file = join(DATA, ACCOUNTS);
   // Opening a missing database would create an empty one.
-  statSync(file);
+  if (!existsSync(file)) throw new Error(`There are no accounts in ${DATA}. Check DATA in .env.`);
   const database = new Sqlite(file);
   try {
     database.exec('pragma busy_timeout = 30000');
@@ -117,7 +117,11 @@ export async function latestRosterOf(id: string): Promise<Roster | undefined> {
   const present = await rosterOf(id);
   if (present) return present;
   for (const backup of (await listBackups()).reverse()) {
-    const saved = await rosterOf(id, backup);
+    // An unreadable backup is not skipped, because it may be the only record of a removal.
+    const saved = await rosterOf(id, backup).catch((cause: unknown) => {
+      const cure = `If it is damaged, move its folder out of ${BACKUPS}, and try again.`;
+      throw new Error(`Cannot look for the last members in ${backup}. ${cure}`, { cause });
+    });
     if (saved) return saved;
   }
   return undefined;

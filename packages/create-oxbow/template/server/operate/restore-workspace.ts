@@ -44,6 +44,7 @@ export async function restoreWorkspace(args: string[]): Promise<void> {
   }
 
   const copy = idOfCopy([backup, id, account.id], former);
+  const earlier = await rosterOf(copy);
   const marked = `${saved.name} (restored)`;
   const name = marked.length > NAME_CHARS_MAX ? saved.name : marked;
   let isWhole = !backup.endsWith('-damaged');
@@ -62,8 +63,14 @@ export async function restoreWorkspace(args: string[]): Promise<void> {
     await rm(SCRATCH, { recursive: true, force: true });
   }
 
-  console.log(`\n${quoted(name)} has the ID ${copy}. Only ${nameOf(account)} can open it,`);
-  console.log('and has to invite the others. Run `npm run backup` now, so that a backup has it.');
+  if (earlier) {
+    console.log(`\nThis copy was made before. ${quoted(earlier.name)} has the ID ${copy},`);
+    console.log('and keeps its present rows and members. For a fresh copy, have the admin leave');
+    console.log('or delete it, and run this command again.');
+  } else {
+    console.log(`\n${quoted(name)} has the ID ${copy}. Only ${nameOf(account)} can open it,`);
+    console.log('and has to invite the others. Run `npm run backup` now, so that a backup has it.');
+  }
   if (isWhole) return;
   console.error('CAREFUL: the backup lacks some rows or uploads, so the copy may lack them too.');
   process.exitCode = 2;
