@@ -326,6 +326,23 @@ describe.runIf(chromium !== undefined)('an office with real sign-in', () => {
     await kim.page.context().close();
   });
 
+  it('asks before a sign-out if the server does not answer, although the page is still online', async () => {
+    const lea = await signIn(await visit('lea'));
+    await lea.inSync();
+    await server.whileFrozen(async () => {
+      await lea.at('sign-out').click();
+      expect(await lea.at('leave-dialog').textContent()).toContain('may have the only copy');
+      await lea.page.getByRole('button', { name: 'Stay', exact: true }).click();
+    });
+
+    await lea.inSync();
+    await lea.at('sign-out').click();
+    await lea.at('sign-in-page').waitFor();
+    expect(await lea.page.evaluate(() => indexedDB.databases())).toEqual([]);
+    expect(lea.errors).toEqual([]);
+    await lea.page.context().close();
+  });
+
   it('asks before a sign-out deletes work that a restore has lost, and gets that work back', async () => {
     await server.operate('backup');
     const hal = await signIn(await visit('hal'));

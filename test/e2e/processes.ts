@@ -160,6 +160,12 @@ export class ProductionServer {
     await printed(this.#child, /The calendar listens/);
   }
 
+  /** The server answers nothing during `work`, but its connections stay open. */
+  async whileFrozen(work: () => Promise<void>): Promise<void> {
+    this.#child?.kill('SIGSTOP');
+    await work().finally(() => this.#child?.kill('SIGCONT'));
+  }
+
   async operate(command: 'backup' | 'restore'): Promise<void> {
     const args = [`${root}packages/examples/calendar/operate.mjs`, command];
     const env = { ...process.env, NODE_OPTIONS: WITH_PINNED_DATE };

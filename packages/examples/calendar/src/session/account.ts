@@ -4,7 +4,7 @@ import {
   COOKIE_SECONDS_MAX, cookieText, readCookie, SIGN_IN_PATH, TOKEN_PATH, USER_COOKIE, userIn,
 } from '../addresses.js';
 import { rememberOffline } from '../stores/remembered.js';
-import { hasWork, mayDeleteOnlyCopy } from './copies.js';
+import { hasWork } from './copies.js';
 import { storeOf } from './open.js';
 import type { Session } from './session.js';
 
@@ -56,12 +56,12 @@ export function followOtherTabs(): void {
 }
 
 /**
- * Works offline too. It deletes the user's data from the browser, unless that has changes which the
- * server lacks, or unread notices of refused ones. Data that may be the only copy is deleted only
- * with `discard`, which means that the user has agreed. Errors: those of `destroyStorage`.
+ * Works offline too. Pass `discard` if the server has confirmed that it has a copy, or if the user
+ * has agreed. That deletes the user's data from the browser, unless it has changes which the server
+ * lacks, or unread notices of refused ones. Errors: those of `destroyStorage`.
  */
 export async function signOut(session: Session, { discard = false }: Leaving = {}): Promise<void> {
-  const isKept = hasWork(session) || (mayDeleteOnlyCopy(session) && !discard);
+  const isKept = hasWork(session) || !discard;
   const origin = new URL(location.origin);
   document.cookie = cookieText(origin, USER_COOKIE, SIGNED_OUT, COOKIE_SECONDS_MAX);
   otherTabs?.postMessage('changed');

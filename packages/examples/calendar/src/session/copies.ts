@@ -34,14 +34,20 @@ export const isKeptForRefusals = (session: Session): boolean =>
   session.hasRoles && hasWork(session)
   && [session.team, session.own].every((space) => space.pending().length === 0);
 
+/** True if signing out can delete the data. Without real sign-in, it never does. */
+export const isDeletable = (session: Session): boolean => session.hasRoles && !hasWork(session);
+
 /**
- * True if signing out would delete data of which the server hasn't confirmed that it has a copy.
- * After a restore, even synced work can be only on this device, and only the server can tell. A
- * connection isn't enough for that, because the restored server may not know the user yet.
+ * True unless the server confirms now that it has a copy of the data. After a restore, even synced
+ * work can be only on this device, and only the server can tell. A connection isn't enough for
+ * that, because the restored server may not know the user yet, and because `health.online` stays
+ * true for a while after a server has died.
  */
-export function mayDeleteOnlyCopy(session: Session): boolean {
-  const isConfirmed = [session.team, session.own]
+export async function mayDeleteOnlyCopy({ team, own }: Session): Promise<boolean> {
+  const spaces = [team, own];
+  const looksSynced = (): boolean => spaces
     .every(({ health }) => health.online && health.behind === 0 && health.stalled === undefined);
-  // Without real sign-in, leaving never deletes anything.
-  return session.hasRoles && !hasWork(session) && !isConfirmed;
+  if (!looksSynced()) return true;
+  const reads = await Promise.allSettled(spaces.map((space) => space.read(() => undefined)));
+  return reads.some(({ status }) => status === 'rejected') || !looksSynced();
 }

@@ -9,7 +9,6 @@ import {
   useColleagues, useManages, useMeetings, useNearby, useRooms, useSync,
 } from './status/hooks.js';
 import type { Leaving } from '../session/account.js';
-import { isKeptForRefusals, mayDeleteOnlyCopy } from '../session/copies.js';
 import type { Act, Session } from '../session/session.js';
 import type { Booking } from '../shapes.js';
 import { HOUR_MS } from '../time/clock.js';
@@ -110,7 +109,7 @@ function Side({ session, board, now, zone, group, open, tell, onLeave, onNew }: 
       onOnlyRoom={board.onlyRoom}
       onLeave={() => {
         const isWaiting = [session.team, session.own].some((space) => space.pending().length > 0);
-        if (isWaiting || isKeptForRefusals(session) || mayDeleteOnlyCopy(session)) open('leave');
+        if (isWaiting || session.hasRoles) open('leave');
         else onLeave();
       }}
       onNew={onNew}

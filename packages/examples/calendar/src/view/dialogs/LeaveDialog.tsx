@@ -2,13 +2,13 @@
  * Warns a user who wants to sign out or switch names while changes are waiting for the server. Each
  * user has its own store in the browser. The waiting changes would stay in the old store and not be
  * sent, and nobody would notice before the meeting. So would changes of others that only this
- * device carries. If nothing waits but the server can't confirm that, the user chooses whether
- * signing out deletes the store.
+ * device carries. If nothing waits, the dialog asks the server to confirm that and signs out. If
+ * the server can't, the user chooses whether signing out deletes the store.
  */
 import { usePending } from '@oxbow/sdk/react';
-import { useMemo } from 'react';
+import { useEffect, useEffectEvent, useMemo, useState } from 'react';
 import type { Leaving } from '../../session/account.js';
-import { isKeptForRefusals, mayDeleteOnlyCopy } from '../../session/copies.js';
+import { isDeletable, isKeptForRefusals, mayDeleteOnlyCopy } from '../../session/copies.js';
 import type { Session } from '../../session/session.js';
 import { plural } from '../../time/clock.js';
 import { Dialog } from '../basics/Dialog.js';
@@ -23,17 +23,49 @@ export interface LeaveDialogProps {
 }
 
 export function LeaveDialog(props: LeaveDialogProps) {
-  const { session } = props;
+  const { session, onLeave } = props;
+  // A user who is reading a warning isn't signed out just because their last change has been sent.
+  const [hasDecided, setDecided] = useState(() => isDeletable(session));
   const Question = useStore(useMemo(() => ({
-    get: () => questionFor(session),
+    get: () => questionFor(session, hasDecided),
     subscribe: (fn: () => void) => session.replica.health.subscribe(fn),
-  }), [session]));
-  return <Question {...props} />;
+  }), [session, hasDecided]));
+  const leaveOrAskServer = (): void => (isDeletable(session) ? setDecided(true) : onLeave());
+  return <Question {...props} onLeave={Question === Unsent ? leaveOrAskServer : onLeave} />;
 }
 
-function questionFor(session: Session) {
-  if (mayDeleteOnlyCopy(session)) return KeepOrDelete;
+function questionFor(session: Session, hasDecided: boolean) {
+  if (hasDecided && isDeletable(session)) return AskServer;
   return isKeptForRefusals(session) ? Refused : Unsent;
+}
+
+function AskServer(props: LeaveDialogProps) {
+  const { session, onLeave, onClose } = props;
+  const [isInDoubt, setInDoubt] = useState(false);
+  const leave = useEffectEvent(() => onLeave({ discard: true }));
+  useEffect(() => {
+    let isOutdated = false;
+    void mayDeleteOnlyCopy(session).then((mayDelete) => {
+      if (isOutdated) return;
+      if (mayDelete) setInDoubt(true);
+      else leave();
+    });
+    return () => {
+      isOutdated = true;
+    };
+  }, [session]);
+  if (isInDoubt) return <KeepOrDelete {...props} />;
+  return (
+    <Dialog title="Signing out…" small testId="leave-check" onClose={onClose} onSubmit={onClose}>
+      <p>Checking that the server has all your work.</p>
+      <footer className="dialog-foot">
+        <span className="grow" />
+        <button type="button" className="primary" data-first onClick={onClose}>
+          Stay
+        </button>
+      </footer>
+    </Dialog>
+  );
 }
 
 function Refused({ onLeave, onClose }: LeaveDialogProps) {
