@@ -230,6 +230,39 @@ describe('a feed', () => {
     expect(await sequenceAfter(mutate.book(booking))).toBe(4);
   });
 
+  it('raises SEQUENCE and LAST-MODIFIED whenever the location or the organiser changes', async () => {
+    const { office, ann, ben, cleo } = await officeOfThree();
+    const people = [ann.me, ben.me];
+    const booking = { ...bookingAt('review', 0, ann.me), ...first, people };
+    const address = await newFeed(office.origin, ann);
+    const { mutate } = ann.team;
+    expect(await verdictOn(mutate.book(booking))).toBe('applied');
+    async function mustRevise(location: string, change: () => Receipt): Promise<void> {
+      const [before] = await eventsAt(address);
+      vi.setSystemTime(Date.now() + 2_000);
+      expect(await verdictOn(change())).toBe('applied');
+      const [after] = await eventsAt(address);
+      expect(after?.location ?? '').toBe(location);
+      expect(Number(after?.sequence)).toBeGreaterThan(Number(before?.sequence));
+      expect(Number(after?.lastmodified)).toBeGreaterThan(Number(before?.lastmodified));
+    }
+
+    const row = ann.team.query((tx) => tx.booking.get('review'));
+    await mustRevise('Oven', () => mutate.editRoom({ id: 'room-kiln', name: 'Oven' }));
+    await mustRevise('Forge', () => mutate.editRoom({ id: 'room-kiln', name: 'Forge' }));
+    expect(ann.team.query((tx) => tx.booking.get('review'))).toEqual(row);
+    await mustRevise('Harbour', () => mutate.move({ id: 'review', room: 'room-harbour', people }));
+    await mustRevise('Port', () => mutate.editRoom({ id: 'room-harbour', name: 'Port' }));
+    await mustRevise('Loft', () => {
+      mutate.addRoom(ROOM);
+      mutate.cancel({ id: 'review', people });
+      return mutate.book({ ...booking, room: ROOM.id, start: SATURDAY - HOUR_MS, end: SATURDAY });
+    });
+    await mustRevise('Loft', () => mutate.handOver({ id: 'review', from: ann.me, to: cleo.me, stays: true, people }));
+    await mustRevise('', () => mutate.removeRoom({ id: ROOM.id }));
+    await mustRevise('Loft', () => mutate.addRoom(ROOM));
+  });
+
   it('of a room has everybody’s bookings there, and ends when it is revoked', async () => {
     const { office, ann, ben, cleo } = await officeOfThree();
     ann.book({ ...bookingAt('in the kiln', 0, ann.me), ...first });

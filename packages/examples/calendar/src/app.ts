@@ -66,7 +66,9 @@ import { calendarOf } from './calendar-of.js';
 import {
   forgetDecline, forgetNews, tellOfDecline, tellOfEnd, tellOfHandOver, tellOfMove,
 } from './news.js';
-import { keepRevision, nextRevision, resumeRevision } from './revisions.js';
+import {
+  keepRevision, nextRevision, resumeRevision, reviseRoom, revisionAfterMove,
+} from './revisions.js';
 import { access } from './rights.js';
 import { PARTS, partsIn, unseenHand, type Seeing } from './seen.js';
 import { isSameName } from './starter.js';
@@ -415,7 +417,9 @@ export const calendar = defineApp({
     addRoom: mutation({
       args: AddRoomArgs,
       apply: (tx, a) => {
-        if (!tx.room.has(a.id)) tx.room.put(a);
+        if (tx.room.has(a.id)) return;
+        tx.room.put(a);
+        if (tx.roomRevision.has(a.id)) reviseRoom(tx, a.id);
       },
       inverse: ({ id }, { after }) =>
         after.room.has(id) ? { name: 'removeRoom', args: { id } } : undefined,
@@ -425,6 +429,7 @@ export const calendar = defineApp({
       args: EditRoomArgs,
       check: (tx, a) => tx.room.has(a.id) && isAsLeft(tx.room.get(a.id), a.expected),
       apply: (tx, { id, expected: _, ...patch }) => {
+        if (patch.name !== undefined && patch.name !== tx.room.get(id)?.name) reviseRoom(tx, id);
         tx.room.update(id, patch);
       },
       merge: (tx, a) =>
@@ -447,7 +452,10 @@ export const calendar = defineApp({
     removeRoom: mutation({
       args: RemoveRoomArgs,
       check: (tx, a) => isAsLeft(tx.room.get(a.id), a.expected) && comingIn(tx, a.id, tx.now) === 0,
-      apply: (tx, a) => tx.room.delete(a.id),
+      apply: (tx, a) => {
+        tx.room.delete(a.id);
+        reviseRoom(tx, a.id);
+      },
       merge: (tx, a) => {
         const was = tx.room.get(a.id);
         if (!isAsLeft(was, a.expected)) return was ? changedSince() : reject('done-already');
@@ -548,12 +556,14 @@ export const calendar = defineApp({
         if (other !== undefined) {
           noteMove(tx, other, was);
           const { room, start, end } = was;
-          tx.booking.update(other.id, { room, start, end, changedAt, ...nextRevision(other) });
+          const swapped = { room, start, end, changedAt, ...revisionAfterMove(tx, other) };
+          tx.booking.update(other.id, swapped);
         }
         noteMove(tx, was, { ...was, ...to });
         const hands = Object.fromEntries(partsIn(to).map((part) => [part, tx.user]));
         const changedBy = { ...was.changedBy, ...hands, place: tx.user };
-        tx.booking.update(id, { ...to, moveId, changedAt, changedBy, ...nextRevision(was) });
+        const revised = revisionAfterMove(tx, was);
+        tx.booking.update(id, { ...to, moveId, changedAt, changedBy, ...revised });
         engage(tx, { ...was, ...to });
         tellOfMove(tx, was, { ...was, ...to });
       },
@@ -705,7 +715,7 @@ export const calendar = defineApp({
       apply: (tx, a) => {
         const was = tx.booking.get(a.id);
         if (was === undefined) return;
-        const booking = handedOver(was, a);
+        const booking = { ...handedOver(was, a), changedAt: tx.now };
         tx.booking.put(booking);
         for (const person of without(was.people ?? [], booking.people ?? []))
           tx.in(calendarOf(person)).engagement.delete(a.id);

@@ -168,8 +168,8 @@ export const BookingRow = z.object({
   isPrivate: z.exactOptional(z.boolean()),
   createdAt: Time,
   /**
-   * When the booking was last moved or edited. After an import, the time at which the other
-   * calendar changed it.
+   * When the booking was last moved, edited or handed over. After an import, the time at which the
+   * other calendar changed it.
    */
   changedAt: z.exactOptional(Time),
   /**
@@ -184,7 +184,7 @@ export const BookingRow = z.object({
   /** Set if the booking was imported from a calendar file. */
   inFile: z.exactOptional(InFile),
   changedBy: z.exactOptional(ChangedBy),
-  /** How often the booking has changed (revisions.ts). A new booking doesn't have it. */
+  /** Rises with each change of the booking (revisions.ts). A new booking doesn't have it. */
   revision: z.exactOptional(Revision),
   /** Bookings that were last moved together have the same value. */
   moveId: z.optional(Id),
@@ -268,6 +268,9 @@ export const AGENDA_KEPT_MS = 30 * 24 * HOUR_MS;
 
 /** The last revision of a cancelled booking, which is kept for the same reason. */
 export const FormerRevisionRow = z.object({ id: Id, revision: Revision, cancelledAt: Time });
+
+/** How often a room's name has changed, and when it last did. The row outlives its room. */
+export const RoomRevisionRow = z.object({ id: Id, revision: Revision, changedAt: Time });
 
 export interface Slot {
   readonly room: string;

@@ -6,7 +6,7 @@ import { table } from '@oxbow/sdk';
 import { textTable } from '@oxbow/sdk/text';
 import {
   BookingRow, CancelledRow, EngagementRow, FeedRow, FormerAgendaRow, FormerRevisionRow,
-  HandOverRow, MemberRow, MovedRow, NewsRow, PersonRow, PrivateWordsRow, RoomRow,
+  HandOverRow, MemberRow, MovedRow, NewsRow, PersonRow, PrivateWordsRow, RoomRevisionRow, RoomRow,
 } from './shapes.js';
 
 export const tables = {
@@ -32,6 +32,7 @@ export const tables = {
     key: 'id',
     indexes: { byAge: ['cancelledAt'] },
   }),
+  roomRevision: table({ schema: RoomRevisionRow, key: 'id' }),
 
   // In a personal calendar:
   engagement: table({ schema: EngagementRow, key: 'id', indexes: { byStart: ['start'] } }),

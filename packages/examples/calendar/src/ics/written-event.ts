@@ -75,8 +75,9 @@ interface Written {
  * When the booking was last changed. An import does not count as a change: what counts is the time
  * of change that the imported file had.
  */
-export const lastChangeOf = ({ changedAt, inFile, createdAt }: Exported): number =>
-  changedAt ?? inFile?.changedAt ?? createdAt;
+export const lastChangeOf = (
+  { changedAt, inFile, createdAt }: Pick<Exported, 'changedAt' | 'inFile' | 'createdAt'>,
+): number => changedAt ?? inFile?.changedAt ?? createdAt;
 
 /** The event without its start and end, which the caller adds. */
 export function eventOf(booking: Exported, { uid, at }: Written): ICAL.Component {

@@ -6,8 +6,9 @@ import type { ReadTx } from '@oxbow/sdk';
 import type { calendar } from '../app.js';
 import { calendarOf } from '../calendar-of.js';
 import { writeCalendar } from '../ics/write.js';
-import type { Exported } from '../ics/written-event.js';
+import { lastChangeOf, type Exported } from '../ics/written-event.js';
 import { namerOf } from '../namesakes.js';
+import { sequenceOf } from '../revisions.js';
 import { isMember, TEAM } from '../rights.js';
 import { bookable, takesPart, type Feed } from '../shapes.js';
 import type { Backend } from './members.js';
@@ -32,7 +33,8 @@ function eventsOf(tx: Rows, owner: string, { room }: Feed, now: number): Exporte
       ...bookable(booking),
       location: tx.room.get(booking.room)?.name ?? '',
       by: nameOf(booking.by),
-      sequence: booking.revision ?? 0,
+      sequence: sequenceOf(tx, booking),
+      changedAt: Math.max(lastChangeOf(booking), tx.roomRevision.get(booking.room)?.changedAt ?? 0),
       ...(room === undefined && { reminderMinutes: REMINDER_MINUTES }),
     }));
 }
