@@ -85,6 +85,24 @@ test.each(['sync', 'secret'])('a restore that cannot move %s aside leaves the ap
   expect(fs.existsSync(path('app/restore-unfinished'))).toBe(true);
 });
 
+test.each(['sync', 'sync/files', 'secret'])('a restore refuses to replace a link at %s, and works without it', async (name) => {
+  const { path, server, backUp, restore } = await startApp();
+  await backUp(0);
+  await server.close();
+  const link = path(`app/${name}`);
+  fs.renameSync(link, path('elsewhere'));
+  fs.symlinkSync(path('elsewhere'), link);
+  const before = fs.readdirSync(path('app'));
+  expect(await restore(1, '--dry-run')).toContain('is a symbolic link');
+  expect(await restore(1)).toMatch(/is a symbolic link.*remove only the link.*Your data is unchanged/s);
+  expect(fs.readdirSync(path('app'))).toEqual(before);
+  expect(fs.readlinkSync(link)).toBe(path('elsewhere'));
+
+  fs.unlinkSync(link);
+  await restore(0);
+  expect(fs.existsSync(link)).toBe(true);
+});
+
 test('only a whole backup of the same data replaces an older one', async () => {
   const { path, server, backUp, restore, names } = await startApp();
   await backUp(0);

@@ -9,7 +9,7 @@ import { ensureFolder, removePath, renameOver, syncFile, syncFolder } from '@oxb
 import { errorMessage, OxbowError } from '@oxbow/sdk/protocol';
 import { restoreData } from '../../backup/backup-data.js';
 import { lockData, type DataLock } from '../../drivers/disk/data-lock.js';
-import { FolderStore } from '../../drivers/files/folder-store.js';
+import { filesIn, FolderStore } from '../../drivers/files/folder-store.js';
 import type { RecoveryMode } from '../../space/ledger/history-ids.js';
 import { restoreFiles } from '../files/backup-files.js';
 import { withProgress } from '../program/progress.js';
@@ -37,6 +37,7 @@ export async function restoreApp(asked: string | undefined, flags: AppRestoreFla
   const { folder, backups } = flags;
   const mode = recoveryModeOf(flags);
   checkFolders(flags);
+  mustHaveNoLinks(flags);
   const name = chooseBackup(asked, flags);
   if (flags.dryRun === true) {
     await mustBeUsable(name, flags);
@@ -65,6 +66,18 @@ function recoveryModeOf({ withoutRecovery, hold }: AppRestoreFlags): RecoveryMod
   if (withoutRecovery !== true) return hold === true ? 'hold' : 'recover';
   if (hold === true) throw new OxbowError('config-invalid', 'Give either --hold or --without-recovery.');
   return undefined;
+}
+
+/** The swap would replace a link by a plain entry, and so move the data to another disk unasked. */
+function mustHaveNoLinks(flags: AppFlags): void {
+  const data = join(flags.folder, SYNC);
+  const ownFiles = ownFilesOf(flags).map((name) => join(flags.folder, name));
+  const link = [data, filesIn(data), ...ownFiles]
+    .find((path) => fs.lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink());
+  if (link === undefined) return;
+  throw refusal(`'${link}' is a symbolic link to '${fs.readlinkSync(link)}', and a restore would replace the ` +
+    'link instead of writing there. Stop the app, remove only the link, and restore again. Before you start ' +
+    `the app, you can move the restored '${basename(link)}' to a new place and link to it. Your data is unchanged.`);
 }
 
 function chooseBackup(asked: string | undefined, { backups, identity }: AppFlags): string {
