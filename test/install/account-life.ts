@@ -116,7 +116,7 @@ export async function liveWholeLife(app: MadeApp): Promise<void> {
   await mustShow(phone, `${ZOLTAN.name} · Online`);
 
   // That has ended the laptop's session. Its work waits, and every tab says so.
-  await laptop.getByText('Your session has expired.').waitFor();
+  await laptop.getByText('You are no longer signed in.').waitFor();
   await choose(laptop, 'Choir');
   await add(laptop, 'Tune the piano');
   const secondTab = await newTab(laptop, origin);

@@ -26,7 +26,7 @@ export async function signOutAroundRestore(site: Site): Promise<void> {
   await mustShow(phone, 'Ann · Offline');
   expect(await pressAndAnswer(phone, 'Sign out', 'dismiss')).toContain(ONLY_COPY);
   await machine.run(codeOf('Restore', 'recovery status'));
-  await phone.getByText('Your session has expired.').waitFor();
+  await phone.getByText('You are no longer signed in.').waitFor();
   expect(await pressAndAnswer(phone, 'Sign out', 'dismiss')).toContain(ONLY_COPY);
 
   await press(phone, 'Sign in again');

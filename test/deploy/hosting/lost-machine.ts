@@ -80,6 +80,7 @@ export async function loseMachine(site: Site): Promise<void> {
   await cid.getByLabel('Password').fill(PASSWORD);
   await press(cid, 'Create the account again');
   await site.confirmAddress(cid, 'Cid');
+  await cid.getByText('You are no longer signed in.').waitFor();
   await press(cid, 'Sign in again');
   await cid.getByLabel('Password').fill(PASSWORD);
   await press(cid, 'Sign in');

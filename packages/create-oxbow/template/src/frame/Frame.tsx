@@ -43,7 +43,7 @@ export function Frame({ session, children }: { session: Session; children: React
       {/* Its button to sign out doesn't know that even synced work is now only on this device. */}
       {!missing && <TopBar session={session} onSignOut={askAndSignOut} />}
       <UnsavedChanges session={session} />
-      {!isSigningIn && <ExpiredSession session={session} />}
+      {!isSigningIn && <MissingSession session={session} />}
       <UnfinishedWork session={session} />
       <StuckWork session={session} />
       {isOutdated ? <Outdated session={session} /> : children}
@@ -101,13 +101,14 @@ function UnsavedChanges({ session }: { session: Session }) {
   );
 }
 
-function ExpiredSession({ session }: { session: Session }) {
-  const isExpired = useHealth(session.replica, (health) => health.loginRequired);
+/** The page can't tell why there is no session: it may have expired, or a restore has lost it. */
+function MissingSession({ session }: { session: Session }) {
+  const needsSignIn = useHealth(session.replica, (health) => health.loginRequired);
   const unsent = useHealth(session.replica, unsentOf);
-  if (!isExpired) return null;
+  if (!needsSignIn) return null;
   return (
     <Notice button="Sign in again" onClick={() => navigate({ screen: 'sign-in' })}>
-      Your session has expired.
+      You are no longer signed in.
       {unsent > 0 && ` This device keeps ${countOf(unsent, 'unsent change')} until you sign in.`}
     </Notice>
   );
