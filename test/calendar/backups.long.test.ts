@@ -39,6 +39,6 @@ test('one command backs up the calendar with its secrets, and one restores it on
   const laptop = await office.connect(ann.visitor.token, ann.visitor.user);
   const team = await laptop.open(TEAM);
   expect(await team.read((tx) => tx.member.all())).toEqual(members);
-  expect(await operate(['admin', 'recovery', 'status'], elsewhere)).toContain('The waiting period ends');
+  expect(await operate(['admin', 'recovery', 'status'], elsewhere)).toMatch(/The waiting period ends .* `operate.mjs admin recovery end`/);
   await office.restart();
 }, 120_000);

@@ -93,3 +93,11 @@ test('the operator gets an email with the cause if a backup fails or hangs, and 
   }
   expect(await site.run('npm run backup', mail)).toEqual(success('Saved '));
 }, TEST_MS);
+
+test('the commands say what can be typed, even while the app is stopped', async () => {
+  const site = await newSite(built);
+  const help = await site.run('npm run admin');
+  for (const command of ['person ADDRESS', 'restore-workspace BACKUP', 'recovery']) expect(help).toEqual(success(command));
+  expect(await site.run('npm run restore -- --without-recovry'))
+    .toEqual(failure('It has no flag --without-recovry. Its flags are --accept-damage and --without-recovery.'));
+}, TEST_MS);

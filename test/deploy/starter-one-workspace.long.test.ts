@@ -171,6 +171,7 @@ test('a removal waits behind an absent teammate, whom the status names, unless t
   ann.replica.goOnline();
   const status = async () => (await site.run('npm run admin recovery status')).output;
   await expect.poll(status, PATIENT).toContain(`"Ben" <ben@example.com> in ${teamSpace(id)}`);
+  expect(await status()).toContain('or with `npm run admin recovery end`');
   const privateWindow = await site.signIn('Ann');
   const members = await privateWindow.replica.open(workspaceSpace(id));
   expect(await members.read((tx) => tx.member.has(eve.id))).toBe(true);

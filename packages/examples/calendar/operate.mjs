@@ -37,7 +37,10 @@ try {
   const saved = existsSync('.env') ? readEnvFile(readFileSync('.env')) : {};
   const env = { ...saved, ...process.env };
   const words = process.argv.slice(2);
-  const { status } = spawnSync(process.execPath, [PROGRAM, ...argumentsFor(words, env)], { env, stdio: 'inherit' });
+  const isRecovery = words[0] === 'admin' && words[1] === 'recovery';
+  const options = { env, encoding: 'utf8', stdio: ['inherit', isRecovery ? 'pipe' : 'inherit', 'inherit'] };
+  const { status, stdout } = spawnSync(process.execPath, [PROGRAM, ...argumentsFor(words, env)], options);
+  if (stdout) process.stdout.write(stdout.replace('`oxbow recovery end`', '`operate.mjs admin recovery end`'));
   if (words[0] === 'restore' && (status === 0 || status === 2)) console.log(AFTER_RESTORE);
   process.exitCode = status ?? 1;
 } catch (error) {

@@ -6,6 +6,16 @@ import { showPerson, showRecovery } from './people.ts';
 import { restoreWorkspace } from './restore-workspace.ts';
 import { prepareRestored, restore } from './restore.ts';
 
+const ADMIN_HELP = `Usage: npm run admin COMMAND
+
+The commands of this app:
+  person ADDRESS                              Shows a person's ID and their workspaces.
+  restore-workspace BACKUP WORKSPACE ADDRESS  Copies a workspace from a backup for its admin.
+
+All other commands go to \`oxbow\`. Put -- before one that has flags, as in
+\`npm run admin -- space list --json\`.
+`;
+
 async function run([command, ...args]: string[]): Promise<void> {
   if (ENGINE) {
     throw new Error(
@@ -34,7 +44,12 @@ async function run([command, ...args]: string[]): Promise<void> {
 }
 
 async function admin(args: string[]): Promise<void> {
-  const [command, ...rest] = args;
+  const [command = 'help', ...rest] = args;
+  if (['help', '--help', '-h'].includes(command) && rest.length === 0) {
+    console.log(ADMIN_HELP);
+    await oxbow(['--help']);
+    return;
+  }
   if (command === 'person') return showPerson(rest);
   if (command === 'restore-workspace') return restoreWorkspace(rest);
   if (command === 'recovery') return showRecovery(args);

@@ -37,6 +37,6 @@ export async function showRecovery(args: string[]): Promise<void> {
       const account = findAccount(id);
       return account ? nameOf(account) : `${quotedId} (who has no account at present)`;
     });
-    process.stdout.write(named);
+    process.stdout.write(named.replace('`oxbow recovery end`', '`npm run admin recovery end`'));
   }
 }

@@ -37,6 +37,9 @@ Everybody's work since the backup is undone, and invitation links have ended. Th
    the old sessions and the account are back, so ask them to do it again.`;
 
 export async function restore(args: string[]): Promise<void> {
+  const flags = Object.keys(OPTIONS).map((name) => `--${name}`);
+  const unknown = args.find((arg) => arg.startsWith('-') && !flags.includes(arg));
+  if (unknown) throw new Error(`It has no flag ${unknown}. Its flags are ${flags.join(' and ')}.`);
   const { values, positionals } = parseArgs({ args, allowPositionals: true, options: OPTIONS });
   if (positionals.length > 1) throw new Error('Name only one backup.');
   for (const name of Object.keys(OPTIONS)) {
