@@ -100,4 +100,5 @@ test('the commands say what can be typed, even while the app is stopped', async 
   for (const command of ['person ADDRESS', 'restore-workspace BACKUP', 'recovery']) expect(help).toEqual(success(command));
   expect(await site.run('npm run restore -- --without-recovry'))
     .toEqual(failure('It has no flag --without-recovry. Its flags are --accept-damage and --without-recovery.'));
+  expect(await site.run('npm run restore --dry-run')).toEqual(failure('It has no flag --dry-run.'));
 }, TEST_MS);

@@ -48,6 +48,8 @@ export async function restore(args: string[]): Promise<void> {
       throw new Error(`Put -- before the flag, as in \`npm run restore -- --${name}\`.`);
     }
   }
+  // npm keeps this flag for itself too, and runs the script all the same.
+  if (process.env.npm_config_dry_run) throw new Error('It has no flag --dry-run.');
   lockBackups();
   mkdirSync(DATA, { recursive: true });
   const command = ['app', 'restore', ...APP_FLAGS];
