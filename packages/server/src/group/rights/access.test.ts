@@ -1,9 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import type { Update } from '@oxbow/sdk/protocol';
+import type { SpaceId, Update } from '@oxbow/sdk/protocol';
 import type { Claims } from '../../clients/outputs.js';
 import { membersApp, type Member } from '../testing/members-app.js';
 import { TestGroups } from '../testing/test-groups.js';
 import { spaceOf, TestServer, type TestClient } from '../testing/test-server.js';
+import { checkRights } from './right-check.js';
 
 const [SITE, MONTH] = ['{a}', '{a}/may'];
 const ASKS: Partial<Claims> = { spaces: { '{*': 'ask', 'home/ann': 'rw' } };
@@ -54,6 +55,17 @@ describe('reading with the right ask', () => {
     const { server, ann } = siteWithAnn();
     const [opened] = server.client('r2', 'boss').open(MONTH).all('opened');
     expect(ann.open(MONTH).all('fail')).toMatchObject([{ history: opened?.summary.history ?? 'none' }]);
+  });
+
+  it('answers a question that names a space twice, as a list of heads and its changes do', () => {
+    const { server } = siteWithAnn('r');
+    const answers: unknown[] = [];
+    const spaces = [SITE, MONTH, '{b}', MONTH, '{b}'].map((space) => spaceOf(space));
+    server.machine.request<readonly SpaceId[]>(
+      ({ group: { watches } }, answer) => watches && checkRights(watches, 'ann', spaces, answer),
+      (readable) => answers.push(readable), server.now);
+    server.settle();
+    expect(answers).toEqual([[SITE, MONTH]]);
   });
 
   it('opens nothing on an app without access', () => {

@@ -11,10 +11,14 @@ import { RightWatch, type RightWatches } from './right-watches.js';
 /** Undefined: the group cannot tell now. */
 export type Readable = (spaces: readonly SpaceId[] | undefined) => void;
 
-/** `spaces` is not empty. Returns a function that gives up, unless `done` was called already. */
+/**
+ * `names` is not empty, and may name a space several times. Returns a function that gives up,
+ * unless `done` was called already.
+ */
 export function checkRights(
-  watches: RightWatches, user: string, spaces: readonly SpaceId[], done: Readable,
+  watches: RightWatches, user: string, names: readonly SpaceId[], done: Readable,
 ): () => void {
+  const spaces = [...new Set(names)];
   const started: RightWatch[] = [];
   const answers = new Map<SpaceId, boolean>();
   let isOver = false;
