@@ -85,6 +85,22 @@ it('votes only when the earlier commits of the lent space are written', () => {
   expect(kept[0]).toMatchObject({ kind: 'vote', csn: 3 });
 });
 
+it('lets no write to a lent space overtake an update of the lender that has only read it', () => {
+  const { cluster, written, home, lent, give } = twoNodes();
+  const other = cluster.spaceOn('b', lent);
+  const cal = cluster.client('b', 'cal').open(other);
+  give();
+  cluster.database.isFull = true;
+  cal.bring(other, cal.update('seek', { within: lent, rows: 1 }));
+  cluster.pass(150);
+  // The lender pauses for a second before it tries its batch again.
+  cluster.database.isFull = false;
+  give();
+  cluster.pass(1_500);
+  const order = written.map(({ commits }) => commits.map(({ space }) => space));
+  expect(order).toEqual([[home, lent], [other], [home, lent]]);
+});
+
 it('makes updates, up-to-date reads and an erasure of a lent space wait for the outcome', () => {
   const { cluster, lent, bob, keepBack, give, bobAdds, authors } = twoNodes();
   keepBack('outcome');

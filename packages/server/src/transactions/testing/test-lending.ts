@@ -33,6 +33,9 @@ export class TestLending {
       limits, send,
       timestamp: (least) => this.#leading.timestamp(least),
       isWritten: (space) => this.#leading.rows.csnOf(space) === chosen.csnOf(space),
+      // This model has no order among the commits of different spaces.
+      commitsMade: () => 0,
+      areWritten: () => true,
       draft: (prepared) => this.#leading.partOf(prepared, 0),
       apply: (space, entry, at) =>
         this.#leading.rows.apply({ records: [], batches: [{ space, entries: [{ ...entry, at }] }] }),
