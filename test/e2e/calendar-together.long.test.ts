@@ -105,6 +105,10 @@ describe.runIf(chromium !== undefined)('two people who change the same booking',
     expect(await ann.barriers()).toEqual([]);
     await ann.at('save-organiser').click();
     await expect.poll(() => bob.isTold(1)).toMatchObject([{ headline: 'ann has handed “Stand-up” over to you on 10 dates' }]);
+    // The notice is in Bob's personal calendar, which the later tests share.
+    await bob.at('notice-dismiss').first().click();
+    await bob.isTold(0);
+    await bob.inSync();
     await bob.meets('Stand-up');
     await ann.meets('Sync');
     expect([...ann.errors, ...bob.errors]).toEqual([]);
