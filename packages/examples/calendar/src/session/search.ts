@@ -35,7 +35,8 @@ export const NOTHING_FOUND: SearchResult = { found: [], more: 0 };
  * Future bookings first, the next one at the top. Then past bookings, the latest one at the top.
  */
 const byNearness = (now: number) => (a: Booking, b: Booking): number => {
-  const [aPast, bPast] = [a.end <= now, b.end <= now];
+  const aPast = a.end <= now;
+  const bPast = b.end <= now;
   if (aPast !== bPast) return aPast ? 1 : -1;
   return aPast ? b.start - a.start : a.start - b.start;
 };

@@ -346,7 +346,8 @@ describe('a server that certifies replicas', () => {
   describe('and gets a carried update without its predecessor in another space', () => {
     /** Returns a function with which Bob brings the update, and which tells if he got it back. */
     function courierOf(server: TestServer): () => boolean {
-      const [ann, bob] = [new Member(server, 'ann'), new Member(server, 'bob')];
+      const ann = new Member(server, 'ann');
+      const bob = new Member(server, 'bob');
       const first = { space: spaceOf('other'), replica: ann.client.replica, seq: 1, at: 5, isNeeded: false };
       const update = ann.signed(ann.add(1, { order: { follows: [first] } }));
       return () => {
