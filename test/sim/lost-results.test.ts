@@ -46,6 +46,12 @@ class Laptop {
     return this.one.errors.reduce((sum, { message }) => sum + countIn(message), 0);
   }
 
+  /** Whatever the laptop has not written yet is lost. */
+  restart(): void {
+    this.one.restart();
+    this.checks.look(this.#screen);
+  }
+
   check() {
     const coverage = emptyCoverage();
     this.checks.check('shelves', this.server.entries, coverage);
@@ -94,5 +100,30 @@ describe('a lost update that is newer than a commit which its device keeps', () 
     kept.older = oldest;
     laptop.checks.counted('laptop', laptop.restore());
     expect(() => laptop.check()).toThrow(/put me\/2 .* is missing/);
+  });
+});
+
+describe('a confirmed update that a restore takes away while its device is down', () => {
+  function withCommit(): Laptop {
+    const laptop = new Laptop();
+    laptop.put('new');
+    laptop.receiveCommits();
+    return laptop;
+  }
+
+  test('counts as pending again if the device has stored no history at all', () => {
+    const laptop = withCommit();
+    laptop.server.rollBack(0, 'restored');
+    laptop.restart();
+    expect(laptop.one.space.pending()).toHaveLength(1);
+    expect(laptop.check().examined).toBe(0);
+  });
+
+  test('must be reported if the device has stored its commit', () => {
+    const laptop = withCommit();
+    laptop.one.write();
+    laptop.server.rollBack(0, 'restored');
+    laptop.restart();
+    expect(() => laptop.check()).toThrow(/put me\/1 .* is missing/);
   });
 });

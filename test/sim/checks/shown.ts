@@ -3,7 +3,9 @@
  * result that nobody has seen, which the other checks would not notice. These two know nothing of
  * how an update gets to the server, because they would then share the blind spots of that code.
  */
-import { isRecoveringHistory, updateKey, type CommitEntry, type Effect, type Update } from '@oxbow/sdk/protocol';
+import {
+  isRecoveringHistory, realHistory, updateKey, type CommitEntry, type Effect, type Update,
+} from '@oxbow/sdk/protocol';
 import type { Receipt } from '../../../packages/sdk/src/replica/log/receipt.js';
 import type { ReplicaMachine } from '../../../packages/sdk/src/replica/machine.js';
 import type { ConflictRecord } from '../../../packages/sdk/src/replica/outcomes/conflict.js';
@@ -62,6 +64,8 @@ export class ShownChecks {
   readonly #looked = new WeakMap<object, { commits: unknown; csn: number; conflicts: unknown }>();
   /** By device and space. */
   readonly #seen = new Map<string, Map<readonly CommitEntry[], number>>();
+  /** By device and space: the commits of each history that it has shown, the first one first. */
+  readonly #histories = new Map<string, Map<string, readonly CommitEntry[]>>();
   readonly #unverified = new Set<string>();
   #hasRecovered = false;
   /** For each device, the reported losses that have not excused a missing update yet. */
@@ -104,6 +108,8 @@ export class ShownChecks {
     const [csn, conflicts] = [replica.csn, replica.conflicts()];
     this.#looked.set(replica, { commits, csn, conflicts });
     this.#seen.set(`${device} ${space}`, (this.#seen.get(`${device} ${space}`) ?? new Map()).set(commits, csn));
+    const history = realHistory(replica.insides.state.history);
+    if (history !== '') this.#historiesOf(device, space).set(history, commits);
     if (before?.commits !== commits || before.csn !== csn) {
       this.#keptFrom.set(commits, (this.#keptFrom.get(commits) ?? new Map()).set(device, oldestKept(replica, commits)));
     }
@@ -113,11 +119,7 @@ export class ShownChecks {
       this.#byId.set(`${space} ${updateKey(entry.id)} ${entry.body?.at}`, made);
       if (!made.confirmed.has(commits)) made.confirmed.set(commits, entry);
     }
-    // A device that crashed before it stored a commit has forgotten it.
-    for (const update of before === undefined ? replica.tentative : []) {
-      const made = this.#in(space).get(nameOf(update));
-      if (made?.device === device && (made.confirmed.get(commits)?.csn ?? 0) > csn) made.confirmed.delete(commits);
-    }
+    if (before === undefined) this.#noteUnsaved(device, space, replica);
     if (before?.conflicts === conflicts && before.csn === csn) return;
     for (const record of conflicts) {
       const { id, firstId = id, name, askedAt: at } = record;
@@ -132,9 +134,36 @@ export class ShownChecks {
     }
   }
 
-  /** A right may also end in a space that the replica has opened without the app. */
-  watchRights(device: string, machine: ReplicaMachine): void {
-    machine.extend('observer', { onRowsDropped: ({ space, replica }) => this.#noteDropped(device, space, replica) });
+  /** A replica also opens spaces without the app, and then nobody calls `look`. */
+  watch(device: string, machine: ReplicaMachine): void {
+    machine.extend('observer', {
+      onOpened: (space) => {
+        const replica = machine.space(space);
+        if (replica !== undefined) this.#noteUnsaved(device, space, replica);
+      },
+      onRowsDropped: ({ space, replica }) => this.#noteDropped(device, space, replica),
+    });
+  }
+
+  /**
+   * A device that crashed before it stored a commit has forgotten it. Its update is then pending
+   * again, on top of rows that are older than the commit.
+   */
+  #noteUnsaved(device: string, space: string, replica: Screen['replica']): void {
+    const histories = this.#historiesOf(device, space);
+    const history = realHistory(replica.insides.state.history);
+    const stored = histories.get(history);
+    if (stored === undefined && history !== '') return;
+    const shown = [...new Set(histories.values())];
+    const later = stored === undefined ? shown : shown.slice(shown.indexOf(stored) + 1);
+    for (const update of replica.tentative) {
+      const made = this.#in(space).get(nameOf(update));
+      if (made?.device !== device) continue;
+      for (const [commits, { csn }] of made.confirmed) {
+        const isUnsaved = commits === stored ? csn > replica.csn : later.includes(commits);
+        if (isUnsaved) made.confirmed.delete(commits);
+      }
+    }
   }
 
   /** When a right ends, the device forgets the space, unless the app lets it keep its updates. */
@@ -299,6 +328,12 @@ export class ShownChecks {
 
   #wholeResultOf(entry: CommitEntry | undefined): string {
     return resultOf(entry) + (entry ? canonical(ofUsers(this.#partsOf(entry))) : '');
+  }
+
+  #historiesOf(device: string, space: string): Map<string, readonly CommitEntry[]> {
+    const all = this.#histories.get(`${device} ${space}`) ?? new Map<string, readonly CommitEntry[]>();
+    this.#histories.set(`${device} ${space}`, all);
+    return all;
   }
 
   #in(space: string): Map<string, Made> {

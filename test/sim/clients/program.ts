@@ -193,7 +193,7 @@ export class SimProgram implements Viewer, Customer {
         nearby?.snapshots?.uses(this.name, this.#disk);
         if (swarm.presence) withPresence(this.process, extended);
         this.#logTrims.extend(extended, true);
-        this.#parts.setting.shown.watchRights(deviceNamed(this.name), extended.machine);
+        this.#parts.setting.shown.watch(deviceNamed(this.name), extended.machine);
       },
       dev: true,
       // If no update writes to several spaces, run without the code for that, as most apps do.

@@ -163,7 +163,7 @@ export class SimTab implements Viewer, Customer {
         nearby?.arrived(this.process, extended);
         if (swarm.presence) withPresence(this.process, extended);
         new LogTrims(this.#parts.setting, this.name).extend(extended, false);
-        this.#parts.setting.shown.watchRights(deviceNamed(this.name), extended.machine);
+        this.#parts.setting.shown.watch(deviceNamed(this.name), extended.machine);
       },
       dev: true,
       // If no update writes to several spaces, run without the code for that, as most apps do.
