@@ -113,6 +113,8 @@ export interface Companion extends Extension {
 /** The extension that syncs with other devices (peer-machine.ts). */
 export interface PeersExtension extends Extension {
   readonly members: MemberLinks;
+  /** True if a server has refused the space and not certified it since, even before a restart. */
+  isForbidden(space: SpaceId): boolean;
 }
 
 /** The extension that uploads and downloads attachments (file-machine.ts). */

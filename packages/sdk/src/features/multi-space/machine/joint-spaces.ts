@@ -61,8 +61,11 @@ export const joinSpaces: JoinSpaces = (machine) => {
     isNeeded: (space) => hasWaitingPart(spaces.get(space))
       || [...spaces.values()].some((other) => hasWaitingPart(other, space)),
     endTurn: (tabs) => {
-      for (const { space, replica, forbidden } of spaces.values()) {
-        const isForbidden = lacksRight(forbidden ?? tabs?.stallOf(space));
+      const peers = machine.extension('peers');
+      for (const { space, replica, forbidden, right } of spaces.values()) {
+        // Peers bring commits while no server can repeat its refusal of a reopened space.
+        const wasRefused = right.value === undefined && peers?.isForbidden(space) === true;
+        const isForbidden = wasRefused || lacksRight(forbidden ?? tabs?.stallOf(space));
         jointOf(replica)?.setForbidden(isForbidden, replica.insides.settler.change);
       }
       sending.endTurn();

@@ -509,6 +509,10 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Pee
     this.#sayMembers();
   }
 
+  isForbidden(space: SpaceId): boolean {
+    return this.#membership.isForbidden(space);
+  }
+
   /** Others may rely on this replica to bring their updates to the server. */
   isNeeded(open: OpenSpace): boolean {
     const { space, replica } = open;
