@@ -7,13 +7,15 @@ import { TRANSACT } from '@oxbow/sdk/model';
 import { limits, OxbowError, updateKey, type SpaceId, type UpdateId, type Update } from '@oxbow/sdk/protocol';
 import { ReplicaHost } from '../../../packages/sdk/src/host/replica-host.js';
 import type { Receipt } from '../../../packages/sdk/src/replica/log/receipt.js';
+import { lacksRight } from '../../../packages/sdk/src/replica/primitives/stall.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
 import { PartEntry } from '../../../packages/sdk/src/features/multi-space/machine/joint-log.js';
 import { joinSpaces } from '../../../packages/sdk/src/features/multi-space/machine/joint-spaces.js';
 import { checkClosedSpaces } from '../../../packages/sdk/src/features/stored-spaces/closed-check.js';
 import { Refresher } from '../../../packages/sdk/src/features/stored-spaces/refresh.js';
 import {
-  checkEqualRows, checkReceipt, checkRolledBack, firstIdOf, Violation, type RowsByTable, type ToldOfRestores,
+  areEqual, checkEqualRows, checkReceipt, checkRolledBack, firstIdOf, Violation,
+  type RowsByTable, type ToldOfRestores,
 } from '../checks/checkers.js';
 import { checkDropped } from '../checks/dropped.js';
 import { committedRows, tentativeRows, withoutRows } from '../checks/oracle.js';
@@ -612,6 +614,7 @@ export class SimProgram implements Viewer, Customer {
   get isSettled(): boolean {
     const { setting: { swarm }, spaces } = this.#parts;
     if (this.#spaces.size < this.#wanted.size || !this.#cashier.isIdle) return false;
+    if (this.#unreadable.some((open) => this.#awaitsRefusal(open))) return false;
     return spaces.filter((space) => this.#rightTo(space) === 'all').every((space) => {
       const open = this.#spaces.get(space)?.open;
       // The replica sends the updates of a space even if the app does not open it.
@@ -630,14 +633,29 @@ export class SimProgram implements Viewer, Customer {
    * go on showing what the user's committed updates were expected to write there.
    */
   checkUnreadable(): void {
-    const spaces = [...this.#spaces.values()].map(({ open }) => open);
-    const replicas = [...this.#host?.machine.spaces.values() ?? []];
-    if (replicas.some(({ replica }) => replica.pending().length > 0)) return;
-    for (const { name, replica } of spaces) {
-      if (!['w', 'none'].includes(this.#rightTo(name))) continue;
+    for (const { name, replica } of this.#unreadable) {
       checkEqualRows(tentativeRows(replica), committedRows(replica),
         `a space that cannot be read shows no guesses (${this.name}, ${name})`);
     }
+  }
+
+  /** The open spaces that the user may not read, or none while any update is pending. */
+  get #unreadable(): readonly OpenSpace[] {
+    const replicas = [...this.#host?.machine.spaces.values() ?? []];
+    if (replicas.some(({ replica }) => replica.pending().length > 0)) return [];
+    const spaces = [...this.#spaces.values()].map(({ open }) => open);
+    return spaces.filter(({ name }) => ['w', 'none'].includes(this.#rightTo(name)));
+  }
+
+  /**
+   * A peer may bring the commit of an update before any server has refused its other space. Until
+   * then, the replica cannot tell a part that never comes from one that is late.
+   */
+  #awaitsRefusal({ name, replica }: OpenSpace): boolean {
+    const machine = this.#host?.machine;
+    const isRefused = lacksRight(machine?.spaces.get(spaceId(name))?.forbidden)
+      || machine?.extension('peers')?.isForbidden(spaceId(name)) === true;
+    return !isRefused && !areEqual(tentativeRows(replica), committedRows(replica));
   }
 
   /**
