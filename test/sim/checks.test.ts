@@ -2,25 +2,29 @@
 import { describe, expect, test } from 'vitest';
 import type { CommitEntry, Effect, ReplicaId, SpaceId, UpdateId } from '@oxbow/sdk/protocol';
 import { EventCounter } from '../checkers/history.js';
+import { AccessChecks } from './checks/access.js';
 import { Truth } from './checks/checkers.js';
 import { addCoverage, describeTally, emptyCoverage, type Tally } from './checks/coverage.js';
 import { Moments } from './checks/moments.js';
 import { OrderHistory } from './checks/order-history.js';
 import { countRequests, UndoChecks } from './checks/repeats.js';
+import { Random } from './world/random.js';
+import { World } from './world/world.js';
 
 const newTally = (): Tally => ({ examined: 0, excused: {} });
 const excusedIn = ({ excused }: Tally): number => Object.values(excused).reduce((sum, count) => sum + count, 0);
 const idOf = (replica: string): UpdateId => ({ replica: replica as ReplicaId, seq: 1 });
 const ROW: Effect = { table: 'counter', key: 'x', row: { id: 'x' } };
 
+const entryOf = (csn: number, replica: string, body: object = {}): CommitEntry => ({
+  csn, at: csn, id: idOf(replica), lamport: csn, user: 'ann', outcome: { kind: 'applied' }, effects: [ROW],
+  body: { context: { csn: 0, vector: {} }, name: 'add', version: 1, at: 1, args: { wish: replica }, ...body },
+});
+
 /** Commits the first update of a replica, and returns what its receipt would show. */
 function commit(truth: Truth, replica: string, body: object = {}, more: Partial<CommitEntry> = {}) {
   const csn = truth.entries.length + 1;
-  truth.chosen({
-    csn, at: csn, id: idOf(replica), lamport: csn, user: 'ann', outcome: { kind: 'applied' }, effects: [ROW],
-    body: { context: { csn: 0, vector: {} }, name: 'add', version: 1, at: 1, args: { wish: replica }, ...body },
-    ...more,
-  }, 0);
+  truth.chosen({ ...entryOf(csn, replica, body), ...more }, 0);
   return { id: idOf(replica), at: 1 };
 }
 
@@ -89,6 +93,56 @@ describe('an update that is undone twice', () => {
   test('is excused if neither can have known of it', () => {
     const tally = check(true, true);
     expect([tally.examined, excusedIn(tally)]).toEqual([1, 1]);
+  });
+});
+
+describe('a commit whose author has lost the right', () => {
+  const reissued = { formerly: idOf('a') };
+  const undo = { needs: { undoes: idOf('old') } };
+  const retry = { needs: { retries: { ...idOf('old'), at: 1 } } };
+
+  interface Story {
+    readonly first?: object;
+    readonly again: object;
+    readonly more?: Partial<CommitEntry>;
+    readonly isRestored?: boolean;
+  }
+
+  /** Ann commits `first`, loses her right, and commits `again` without effects. */
+  function play({ first, again, more, isRestored }: Story): void {
+    const world = new World(new Random(1), false);
+    const access = new AccessChecks(world);
+    const choose = (csn: number, replica: string, body?: object, fields?: Partial<CommitEntry>): void => {
+      const entry = { ...entryOf(csn, replica, body), ...fields };
+      world.after(0, () => access.chosen('team', entry));
+      world.run(world.now + 1);
+    };
+    const removal: Effect = { table: 'member', key: 'ann', row: { id: 'ann', right: 'r' } };
+    choose(1, 'a', first);
+    if (isRestored) access.emptied('team', 0);
+    choose(2, 'b', {}, { user: 'owner', effects: [removal] });
+    choose(3, 'c', again, { effects: [], ...more });
+  }
+
+  test.each<[string, Story]>([
+    ['a reissued update', { again: reissued }],
+    ['the original of a reissued update', { first: { formerly: idOf('c') }, again: {} }],
+    ['a second undo', { first: undo, again: { ...undo, at: 2 } }],
+    ['a second retry', { first: retry, again: { ...retry, at: 2 } }],
+  ])('may repeat the earlier outcome for %s', (_, story) => {
+    expect(() => play(story)).not.toThrow();
+  });
+
+  test.each<[string, Story]>([
+    ['no earlier commit has its first ID', { again: { formerly: idOf('old') } }],
+    ['only its first ID is the same', { again: { ...reissued, at: 2 } }],
+    ['it is the first undo', { again: undo }],
+    ['it is the first retry', { again: retry }],
+    ['it writes a row', { again: reissued, more: { effects: [ROW] } }],
+    ['it tells another outcome', { again: reissued, more: { outcome: { kind: 'alternative', index: 0 } } }],
+    ['a restore has lost the earlier commit', { again: reissued, isRestored: true }],
+  ])('is refused if %s', (_, story) => {
+    expect(() => play(story)).toThrow('an applied update had the right at its place');
   });
 });
 

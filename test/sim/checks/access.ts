@@ -10,7 +10,8 @@ import { decodeMessage, updateKey, type CommitEntry } from '@oxbow/sdk/protocol'
 import { siteOf, type Member, type MemberRight } from '../clients/app.js';
 import { OWNER } from '../members.js';
 import type { World } from '../world/world.js';
-import { changesNothing, Violation } from './checkers.js';
+import { Violation } from './checkers.js';
+import { isRepeatOf } from './repeats.js';
 
 interface Change {
   readonly event: number;
@@ -28,6 +29,8 @@ export class AccessChecks {
   readonly #changes = new Map<string, Change[]>();
   /** For each space, the event in which each commit was chosen, by csn. */
   readonly #events = new Map<string, number[]>();
+  /** For each space, the commits of its present history. */
+  readonly #commits = new Map<string, CommitEntry[]>();
   /** The users and spaces for which a device had a reason to drop rows. */
   readonly #excused = new Set<string>();
 
@@ -49,12 +52,18 @@ export class AccessChecks {
       const change = { event, csn: entry.csn, right };
       this.#changes.set(`${id} ${space}`, [...this.#changesOf(id, space), change]);
     }
+    const commits = this.#commits.get(space) ?? [];
+    this.#commits.set(space, commits);
+    const isRepeat = isRepeatOf(commits, entry);
+    commits.push(entry);
+    if (isRepeat) return;
     // The slot may have further commits.
     this.#world.soon(() => this.#checkAuthor(space, entry, event));
   }
 
   /** The space has lost the rows of its members. After a restore, its commits come again. */
   emptied(space: string, csn: number): void {
+    if (csn === 0) this.#commits.delete(space);
     for (const [key, changes] of this.#changes) {
       if (key.endsWith(` ${space}`)) this.#changes.set(key, [...changes, { event: this.#world.events, csn, right: 'rw' }]);
     }
@@ -113,9 +122,6 @@ export class AccessChecks {
   #checkAuthor(home: string, entry: CommitEntry, event: number): void {
     const { user, outcome, of, parts = {}, csn } = entry;
     if (user === null || of !== undefined || outcome.kind === 'rejected') return;
-    // A repeat only tells the outcome of an earlier commit, for which its author needs no right.
-    const { formerly, needs } = entry.body ?? {};
-    if ((formerly ?? needs?.retries ?? needs?.undoes) && entry.parts === undefined && changesNothing(entry)) return;
     for (const space of [home, ...Object.keys(parts)]) {
       // A slot does not say in which order the commits of different spaces were made.
       const rights = siteOf(space) === home

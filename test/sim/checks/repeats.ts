@@ -7,6 +7,7 @@
  * them between the first commit and the second one (docs/reference/failures.md).
  */
 import { updateKey, type CommitEntry } from '@oxbow/sdk/protocol';
+import { standInFor } from '../../../packages/server/src/space/ledger/unproved-ids.js';
 import { wishOf } from '../clients/wishes.js';
 import { userOf } from '../world/network.js';
 import type { Process } from '../world/world.js';
@@ -20,6 +21,31 @@ export function countRequests(truth: Truth, tally: Tally): void {
   for (const entry of new Set(histories.flatMap(({ requests }) => requests))) {
     count(tally, histories.some(({ repeated }) => repeated.has(entry)) ? FORGOTTEN : undefined);
   }
+}
+
+/**
+ * True if the commit writes nothing, and tells the outcome with which one of the `earlier` commits
+ * has answered the same request. Its author needs no right for that.
+ */
+export function isRepeatOf(earlier: readonly CommitEntry[], entry: CommitEntry): boolean {
+  return isIdle(entry) && earlier.some((first) => first.csn < entry.csn
+    && first.user === entry.user && areEqual(first.outcome, entry.outcome) && isSameRequest(first, entry));
+}
+
+/** True for two copies of one update, two undos of one update, or two retries of one conflict. */
+function isSameRequest(first: CommitEntry, again: CommitEntry): boolean {
+  const marks = marksOf(first);
+  return marksOf(again).some((mark) => marks.includes(mark));
+}
+
+function marksOf({ id, body }: CommitEntry): string[] {
+  if (body === undefined) return [];
+  const { formerly = id, name, at, needs } = body;
+  // One of two copies may name the stand-in for their first id.
+  const marks = [`${name} ${updateKey(standInFor(formerly))} ${at}`];
+  if (needs?.undoes) marks.push(`undo of ${updateKey(needs.undoes)}`);
+  if (needs?.retries) marks.push(`retry of ${updateKey(needs.retries)} ${needs.retries.at}`);
+  return marks;
 }
 
 const RETRIED_ONCE = 'a retried conflict takes effect once';

@@ -6,6 +6,7 @@
 import type { CommitEntry } from '@oxbow/sdk/protocol';
 import { homeSpace, type InvitationRow, type MemberRow, type WorkspaceRow } from '@oxbow/sdk/workspaces';
 import { canonical, rowsAfter, Violation } from '../checks/checkers.js';
+import { isRepeatOf } from '../checks/repeats.js';
 import { truthOf, type Setting } from '../setting.js';
 import { CONTENT_SPACE, FOUNDER, INVITATION_MS, MEMBERS_SPACE, STAFF, type Role } from './app.js';
 
@@ -62,9 +63,10 @@ export class WorkspaceChecks {
     const { world } = this.#setting;
     const event = world.events;
     this.#events.set(entry, event);
-    if (space === MEMBERS_SPACE) this.#checkChange(entry);
+    if (space === MEMBERS_SPACE) return this.#checkChange(entry);
+    if (isRepeatOf(truthOf(this.#setting, space).entries, entry)) return;
     // The slot may have further commits.
-    else world.soon(() => this.#checkContent(entry, event));
+    world.soon(() => this.#checkContent(entry, event));
   }
 
   /** Call this at the end of the run. */
