@@ -13,7 +13,9 @@ import {
 import type { SpaceReading } from '../../../replica/disk/layout-reading.js';
 import { ownIn, placed, withoutRows } from '../../../replica/identity/own-commits.js';
 import type { ReplicaMachine } from '../../../replica/machine.js';
+import { appliedAfter } from '../../../replica/space/settled-by-base.js';
 import { SpaceReplica } from '../../../replica/space/space.js';
+import { toldApplied } from './tab-side.js';
 
 /**
  * Creates a temporary replica with what the disk has of a space. `memory`: the same space, as it is
@@ -40,6 +42,8 @@ export function diskOf<A extends AppDefinition>(
 export function fromDisk<A extends AppDefinition>(
   memory: SpaceReplica<A>, disk: SpaceReplica<A>,
 ): void {
+  // What the former leader tab has told of outcomes is not true of commits that it saved later.
+  toldApplied(memory, disk.conflicts(), appliedAfter(disk.insides.state));
   const [ours, theirs] = [memory.summary(), disk.summary()];
   // The server was restored from a backup, and only one side has heard of that. Trust the disk,
   // because the tab that wrote it had accepted its rows from a server.

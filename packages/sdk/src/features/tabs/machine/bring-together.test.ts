@@ -1,0 +1,49 @@
+/** A tab that was frozen takes over a disk to which other tabs have written meanwhile. */
+import { assert, describe, expect, test } from 'vitest';
+import type { Outcome } from '../../../protocol/index.js';
+import { committed, OneSpace } from '../../../replica/testing/one-space.js';
+import { shelfApp } from '../../../replica/testing/shelf-app.js';
+import { fromDisk } from './bring-together.js';
+import { becomeFollower, toldApplied, toldKept } from './tab-side.js';
+
+const REFUSED: Outcome = { kind: 'rejected', code: 'shelf-full' };
+const ITEM = { id: 'x', shelf: 'a', rank: 0 };
+
+/** The tab has last heard that all its updates were applied. The disk has dropped the commit. */
+function frozenTab(outcome: Outcome) {
+  const tab = new OneSpace(shelfApp);
+  const receipt = tab.mutate('put', ITEM);
+  const [update] = tab.space.tentative;
+  assert(update);
+  becomeFollower(tab.space);
+  toldKept(tab.space, { saved: { [update.id.replica]: 1 }, shared: {} });
+  toldApplied(tab.space, [], { [update.id.replica]: 0 });
+
+  const disk = new OneSpace(shelfApp);
+  disk.mutate('put', ITEM);
+  disk.write();
+  disk.commit({ ...committed(1, update), outcome, effects: [] });
+  disk.space.insides.settler.trim(1);
+  return { memory: tab.space, disk: disk.space, receipt };
+}
+
+describe('the receipt of a tab that gets all rows from the disk', () => {
+  test('tells of a rejection that came after the last report of the leader tab', () => {
+    const { memory, disk, receipt } = frozenTab(REFUSED);
+    fromDisk(memory, disk);
+    expect(receipt).toMatchObject({ stage: 'committed', outcome: REFUSED });
+  });
+
+  test('does not say applied if the user has dismissed the rejection in another tab', () => {
+    const { memory, disk, receipt } = frozenTab(REFUSED);
+    disk.dismiss(receipt.id);
+    fromDisk(memory, disk);
+    expect(receipt).toMatchObject({ stage: 'committed', outcome: { kind: 'unknown' } });
+  });
+
+  test('says applied if the disk knows that', () => {
+    const { memory, disk, receipt } = frozenTab({ kind: 'applied' });
+    fromDisk(memory, disk);
+    expect(receipt).toMatchObject({ stage: 'committed', outcome: { kind: 'applied' } });
+  });
+});
