@@ -8,6 +8,7 @@ import { SpaceActor } from './actor.js';
 import { AppCode } from './running/app-code.js';
 import type { Intake } from './actor.js';
 import type { Author } from './ledger/author.js';
+import { remarkIn } from './review.js';
 import type { StoredSpace } from './store/state-store.js';
 
 // reason: any text can be an id in a test.
@@ -297,6 +298,33 @@ describe('a space that a server has open', () => {
     expect(entryOf(actor.intake(needing(1, 7), BOB, 10)).outcome)
       .toEqual({ kind: 'rejected', code: 'dependency-unknown', detail: { replica: 'r0', seq: 7 } });
     expect(entryOf(actor.intake(needing(2, 8), BOB, 10)).outcome).toEqual({ kind: 'applied' });
+  });
+
+  describe.each(['lost', 'awaited'])('an update whose context names two others as `%s`', (field) => {
+    const former = replicaOf('r0');
+    const reissued = (seq: number, firstSeq: number, id: string): Update => updateOf(ANN.replica, seq, {
+      formerly: { replica: former, seq: firstSeq }, args: { id, by: 1 },
+    });
+    const follower = updateOf(BOB.replica, 1, { context: { csn: 0, vector: {}, [field]: { [former]: 2 } } });
+
+    function remarkOnLatecomer(row: string) {
+      const actor = actorOf();
+      entryOf(actor.intake(reissued(1, 2, 'other'), ANN, 10));
+      entryOf(actor.intake(follower, BOB, 10));
+      return remarkIn(entryOf(actor.intake(reissued(2, 1, row), ANN, 10)));
+    }
+
+    it('is not changed in silence by the first, if only the second has come before it', () => {
+      expect(remarkOnLatecomer('c')).toBe('order');
+      expect(remarkOnLatecomer('unrelated')).toBeUndefined();
+    });
+
+    it('records nothing if both have come before it, in whatever order', () => {
+      const actor = actorOf();
+      entryOf(actor.intake(reissued(1, 2, 'c'), ANN, 10));
+      entryOf(actor.intake(reissued(2, 1, 'c'), ANN, 10));
+      expect(entryOf(actor.intake(follower, BOB, 10)).effects).toHaveLength(1);
+    });
   });
 
   describe('an update that depends on one whose number a copy has used', () => {

@@ -247,8 +247,8 @@ export class SpaceActor {
       firstKeptCsn: () => this.#recent.firstDecidingCsn, commitOf: (id) => this.commitOf(id),
     });
     this.#review = new Review({
-      space, app: config.app, rows: this.#tables, recovered: this.recovered, peers: this.peers,
-      history, nextCsn: () => this.nextCsn, repeats: this.#repeats,
+      space, app: config.app, rows: this.#tables, recovered: this.recovered, history,
+      nextCsn: () => this.nextCsn, repeats: this.#repeats,
     });
     this.#isMirrored = entries.slice(-keptEntriesMax).filter(isDecoded).some(isMirrored);
     const isOnlyMirrored = this.#isMirrored && ledger.size === 1;

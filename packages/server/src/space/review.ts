@@ -9,8 +9,12 @@ import {
 } from '@oxbow/sdk/internal';
 import { OUTCOME_TABLE } from '@oxbow/sdk/model';
 import type { AppDefinition, Reader, ReadSet, Standing } from '@oxbow/sdk/model';
-import { calledAt, invariant, isOfKey, isRecoveringHistory } from '@oxbow/sdk/protocol';
-import type { CommitEntry, Effect, Row, SpaceId, Update, UpdateId } from '@oxbow/sdk/protocol';
+import {
+  byReplica, calledAt, invariant, isOfKey, isRecoveringHistory, limits,
+} from '@oxbow/sdk/protocol';
+import type {
+  CommitEntry, Effect, Row, SpaceId, Update, UpdateId, VersionVector,
+} from '@oxbow/sdk/protocol';
 import type { Made, Visit } from '../transactions/message.js';
 import { instead, rejected, TOO_LATE, type Decision } from './decision.js';
 import type { Author } from './ledger/author.js';
@@ -19,7 +23,6 @@ import type { RecoveredRow } from './ledger/recovered.js';
 import type { Repeats } from './ledger/repeats.js';
 import { asClaimed } from './ledger/unproved-ids.js';
 import { NewWork } from './new-work.js';
-import type { AwaitedPeers } from './shown/awaited-peers.js';
 import { Overtaken, type Position } from './shown/overtaken.js';
 
 interface ReviewParts {
@@ -28,8 +31,7 @@ interface ReviewParts {
   readonly app: AppDefinition;
   readonly rows: Reader;
   readonly recovered: RecoveredRow | undefined;
-  readonly peers: AwaitedPeers;
-  readonly repeats: Pick<Repeats, 'proves' | 'reissuedOutcomes'>;
+  readonly repeats: Pick<Repeats, 'hasAllUpTo' | 'proves' | 'reissuedOutcomes'>;
   readonly nextCsn: () => number;
 }
 
@@ -97,6 +99,12 @@ export class Review {
       .some(({ kind }) => (kind === 'rejected') !== (standing === 'refused'));
   }
 
+  /** The replicas of which some update up to these numbers may still come. */
+  #missingIn(seen: VersionVector = {}): Position[] {
+    return byReplica(seen).slice(0, limits.awaitedMax)
+      .filter(([replica, seq]) => !this.#parts.repeats.hasAllUpTo({ replica, seq }));
+  }
+
   #unprovedIn({ context: { seen = [] } }: Update): Position[] {
     return seen.filter((one) => !this.#parts.repeats.proves(one))
       .map(({ replica, seq }) => [replica, seq]);
@@ -141,9 +149,9 @@ export class Review {
   ): Decision<N> {
     invariant(given.steps !== undefined, 'the mutation has run');
     const { awaited, lost, was } = update.context;
-    const { peers, nextCsn, space } = this.#parts;
+    const { nextCsn, space } = this.#parts;
     const places = this.#placesOf(update);
-    const missing = furthest([...peers.missing(lost), ...peers.missing(awaited), ...unproved]);
+    const missing = furthest([...this.#missingIn(lost), ...this.#missingIn(awaited), ...unproved]);
     const skipping = this.#overtaken.skipping([...missing, ...this.#gaps(places)], nextCsn(), now);
     // The edits of a text name their characters, so their order never matters to a reader.
     if (given.outcome.kind === 'rejected' || this.#isText(update)) return adding(given, skipping);

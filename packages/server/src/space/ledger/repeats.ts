@@ -33,6 +33,8 @@ const UNSURE: Earlier = { kind: 'unsure' };
 export class Repeats {
   readonly #parts: Omit<RepeatsParts, 'stored'>;
   readonly #reissued: Reissued;
+  /** For each replica with reissued updates, how far `hasAllUpTo` has found no gap. */
+  readonly #gaplessSeqs = new Map<ReplicaId, number>();
 
   constructor({ stored, ...parts }: RepeatsParts) {
     const { present, ledger } = parts;
@@ -81,6 +83,23 @@ export class Repeats {
   hasReached(first: UpdateId): boolean {
     return this.#isUsed(first) || [first, standInFor(first)]
       .some(({ replica, seq }) => seq <= this.#parts.reissuedSeq(replica));
+  }
+
+  /**
+   * True only if the earlier updates of that replica are known to be committed too. Under new ids
+   * they can come in any order, because a file may bring just the later ones.
+   */
+  hasAllUpTo(first: UpdateId): boolean {
+    if (this.#isUsed(first)) return true;
+    if (!this.hasReached(first)) return false;
+    const { replica } = first;
+    const isReissued = (id: UpdateId): boolean =>
+      this.#reissued.has(id) || this.#reissued.has(standInFor(id));
+    const executedSeq = this.#parts.ledger.executedSeq(replica);
+    let seq = Math.max(executedSeq, this.#gaplessSeqs.get(replica) ?? 0);
+    while (seq < first.seq && isReissued({ replica, seq: seq + 1 })) seq += 1;
+    this.#gaplessSeqs.set(replica, seq);
+    return seq >= first.seq;
   }
 
   /** True if another user has committed an update that had this id first. */

@@ -4,7 +4,7 @@
  * can. Those may be gone for good, so the wait has a bound, and overtaken.ts covers the latecomers.
  */
 import { byReplica, isOfKey, limits } from '@oxbow/sdk/protocol';
-import type { ReplicaId, SpaceId, Update, UpdateId, VersionVector } from '@oxbow/sdk/protocol';
+import type { ReplicaId, SpaceId, Update, UpdateId } from '@oxbow/sdk/protocol';
 
 /** Within this time, every device that is online has connected again. */
 export const PEERS_MS = 2 * limits.reconnectMsMax;
@@ -40,12 +40,6 @@ export class AwaitedPeers {
     this.#hasReached = hasReached;
   }
 
-  /** Those of these updates that have not arrived. */
-  missing(seen: VersionVector = {}): [ReplicaId, number][] {
-    return byReplica(seen).slice(0, limits.awaitedMax)
-      .filter(([replica, seq]) => !this.#hasReached({ replica, seq }));
-  }
-
   /** Counts only the time in which couriers keep asking, because an outage delays all spaces. */
   mayCarriedWait(signature: string, elapsedMs: number): boolean {
     const { carried } = this.waits ??= noWaits();
@@ -58,7 +52,9 @@ export class AwaitedPeers {
 
   /** Work that was only shown from an unsigned file is not awaited within one history. */
   awaitedBy({ formerly, context }: Update): [ReplicaId, number][] {
-    return this.missing(context.awaited).filter(([replica]) => formerly ?? isOfKey(replica));
+    return byReplica(context.awaited ?? {}).slice(0, limits.awaitedMax)
+      .filter(([replica, seq]) => !this.#hasReached({ replica, seq }))
+      .filter(([replica]) => formerly ?? isOfKey(replica));
   }
 
   mustWait(update: Update, now: number, waitMs: number): boolean {
