@@ -1,6 +1,7 @@
 /** An import keeps the order of a file's updates across spaces, even if one of the spaces fails. */
-import { defineApp, mutation, table, unchecked, type Replica } from '@oxbow/sdk/node';
+import { defineApp, memory, mutation, table, unchecked, type Replica, type Storage } from '@oxbow/sdk/node';
 import { describe, expect, it } from 'vitest';
+import { packCharsMax, persistOpsTarget } from '../../packages/sdk/src/protocol/data/limits.js';
 import { PATIENT, Stage } from '../stage/stage.js';
 
 const app = defineApp({
@@ -9,7 +10,7 @@ const app = defineApp({
   tables: { sign: table<{ id: string; text: string }>()({ key: 'id' }) },
   mutations: {
     append: mutation({
-      args: unchecked<{ to: string; text: string }>(),
+      args: unchecked<{ to: string; text: string; padding?: string }>(),
       spaces: ({ to }) => [to],
       apply: (tx, { to, text }) => {
         const { sign } = tx.in(to);
@@ -98,4 +99,48 @@ it('a space to which the user has lost the right does not keep the others out', 
   const imported = await tablet.importUnsynced(file, { timeoutMs: 5, onFailed: () => undefined });
 
   expect(Object.keys(imported).sort()).toEqual(['hall', 'notes']);
+}, 120_000);
+
+/** Keeps nothing after the first write that has updates, as if the process had died there. */
+function dyingAfterFirstUpdates(storage: Storage): Storage {
+  let isDead = false;
+  return {
+    open: (done) => storage.open((opened) => {
+      if (!opened.ok) return done(opened);
+      const store = opened.value;
+      const write = store.write.bind(store);
+      store.write = (ops, written) => {
+        write(isDead ? [] : ops, written);
+        isDead ||= ops.some(({ collection }) => collection === 'updates');
+      };
+      done(opened);
+    }),
+  };
+}
+
+it('a crash during a large import keeps no space without the updates that it follows', async () => {
+  const stage = await Stage.start(app);
+  const storage = memory();
+  const laptop = await stage.device('ann');
+  const phone = await stage.device('ann', { storage: dyingAfterFirstUpdates(storage) });
+  const hall = await laptop.open('hall');
+  const rooms = await laptop.open('rooms');
+  await hall.mutate.append({ to: 'hall', text: '' }).until('committed');
+  await rooms.mutate.append({ to: 'rooms', text: '' }).until('committed');
+  await textAt(phone, 'hall');
+  await textAt(phone, 'rooms');
+  await stage.stop();
+  hall.mutate.append({ to: 'lobby', text: '0' });
+  rooms.mutate.append({ to: 'lobby', text: '1' });
+  hall.mutate.append({ to: 'lobby', text: '2' });
+  // Each of these gets a record of its own, so that 'hall' fills a whole write.
+  const padding = 'x'.repeat(packCharsMax);
+  for (let count = 0; count < persistOpsTarget; count++) hall.mutate.append({ to: 'hall', text: '', padding });
+
+  await phone.importUnsynced(await laptop.exportUnsynced());
+  await phone.close();
+
+  const restarted = await stage.device('ann', { storage });
+  expect((await restarted.open('hall')).pending().length).toBe(persistOpsTarget + 2);
+  expect((await restarted.open('rooms')).pending()).toHaveLength(1);
 }, 120_000);

@@ -22,7 +22,7 @@ import type { OpenSpace } from './space/open-space.js';
 export const DISK_PAUSES = { baseMs: limits.persistRetryMsMin, maxMs: limits.persistRetryMsMax };
 
 type Space = Pick<OpenSpace,
-  | 'hasChanges' | 'hasOwnChanges' | 'needsCheckpoint' | 'isDetached'
+  | 'hasChanges' | 'hasOwnChanges' | 'hasWork' | 'needsCheckpoint' | 'isDetached'
   | 'takeChanges' | 'checkpoint' | 'releaseUnsaved'>;
 
 export interface SavingConfig {
@@ -287,7 +287,8 @@ export class Saving {
   /**
    * Everything that changed since the last write, up to a reasonable size. The record with the
    * identity of this replica (the profile) comes first. So no space is ever on disk under a replica
-   * id that this record does not have.
+   * id that this record does not have. A space with waiting updates is never left for the next
+   * write, because a crash in between could keep the updates that follow these in other spaces.
    */
   #gather(isLast: boolean): Change[] {
     const { identity, spaces } = this.#config;
@@ -296,7 +297,7 @@ export class Saving {
     let ops = 0;
     this.#written.clear();
     for (const space of spaces()) {
-      if (!space.hasChanges || ops >= limits.persistOpsTarget) continue;
+      if (!space.hasChanges || (ops >= limits.persistOpsTarget && !space.hasWork)) continue;
       this.#written.add(space);
       const change = space.takeChanges(maySlice);
       ops += change.ops.length;
