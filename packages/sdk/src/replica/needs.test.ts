@@ -464,3 +464,16 @@ test('an older version of the app can neither undo nor retry what a newer one wr
     .toEqual([['drop', { key: 'a' }], ['drop', { key: 'b' }]]);
   expect(one.space.query((tx) => tx.order.all())).toEqual([]);
 });
+
+test('an update names both IDs and the time of a reissued update of another device that it needs', () => {
+  const one = new OneSpace(shop);
+  const formerly = { replica: replicaId('former'), seq: 7 };
+  const order = { ...foreign(['r', 1, 1], ['order', { id: 'a', day: 'mon', note: '' }]), formerly };
+  one.space.receiveUpdates([order]);
+
+  one.mutate('pay', { id: 'payment', order: 'a' });
+
+  const payment = one.space.tentative.at(-1);
+  expect(payment?.needs?.seqs).toEqual({ r: [1] });
+  expect(payment?.context.seen).toContainEqual({ ...order.id, at: order.at, formerly });
+});

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { CommitEntry, ReplicaId, SpaceId, Update, UpdateId } from '@oxbow/sdk/protocol';
-import { limits } from '@oxbow/sdk/protocol';
+import { decodeUpdate, encodeUpdate, limits } from '@oxbow/sdk/protocol';
 import { runs } from '../../../../test/chance.js';
 import { testApp } from '../group/testing/test-app.js';
 import { SpaceActor } from './actor.js';
@@ -355,6 +355,36 @@ describe('a space that a server has open', () => {
 
     it('is applied if both were', () => {
       expect(outcomeAfter(ofCopy, needed)).toEqual({ kind: 'applied' });
+    });
+  });
+
+  describe('an update that depends on one which was reissued before it was seen', () => {
+    const needed = updateOf(ANN.replica, 1, { formerly: { replica: replicaOf('r0'), seq: 4 } });
+    const unknown = { kind: 'rejected', code: 'dependency-unknown', detail: needed.id };
+    const dependent = updateOf(BOB.replica, 1, {
+      context: { csn: 0, vector: {}, seen: [{ ...needed.id, at: needed.at, formerly: needed.formerly }] },
+      needs: { policy: 'reject', seqs: { [ANN.replica]: [1] } },
+    });
+
+    function outcomeAfter(...earlier: readonly Update[]) {
+      const actor = actorOf();
+      for (const update of earlier) entryOf(actor.intake(update, ANN, 10));
+      return entryOf(actor.intake(decodeUpdate(encodeUpdate(dependent)), BOB, 10)).outcome;
+    }
+
+    it('is applied after that very update', () => {
+      expect(outcomeAfter(needed)).toEqual({ kind: 'applied' });
+    });
+
+    it('is rejected if a copy has used the new ID, even for a call of the same millisecond', () => {
+      const neighbour = { ...needed, formerly: { replica: replicaOf('r0'), seq: 3 } };
+      expect(outcomeAfter(updateOf(ANN.replica, 1))).toEqual(unknown);
+      expect(outcomeAfter(neighbour)).toEqual(unknown);
+    });
+
+    it('is rejected if a copy has used the new ID, and the needed one has failed under another', () => {
+      const failed = updateOf(ANN.replica, 2, { formerly: needed.formerly, name: 'throws' });
+      expect(outcomeAfter(updateOf(ANN.replica, 1), failed)).toEqual(unknown);
     });
   });
 

@@ -104,6 +104,22 @@ describe('a file is sent completely', () => {
     ]);
   });
 
+  test('and names both IDs of such an update if it was reissued', () => {
+    const server = new Primary(shelfApp);
+    server.receive([foreign(['r', 1, 1], put('copy 1')), foreign(['r', 2, 2], put('copy 2'))]);
+    while (server.commit(0));
+    const reader = new OneSpace(shelfApp);
+    reader.space.receiveBase(server.base());
+    const formerly = { replica: replicaId('former'), seq: 7 };
+    const needed = { ...foreign(['r', 1, 1], put('1')), at: 41, formerly };
+    const needs = { policy: 'reject', seqs: { r: [1] } } as const;
+    const dependent = { ...foreign(['r', 2, 2], put('2')), at: 42, needs };
+
+    takeUnsynced(fileWith([needed, dependent]), reader.space);
+
+    expect(reader.space.tentative.at(-1)?.context.seen).toContainEqual({ ...needed.id, at: 41, formerly });
+  });
+
   test('although a bundle has shown its last update on top of another one', () => {
     const { other, reader } = afterPowerFailure();
     reader.space.receiveUpdates(other.space.tentative);

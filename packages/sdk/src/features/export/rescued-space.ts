@@ -15,6 +15,7 @@ import {
 } from '../../protocol/index.js';
 import { dated } from '../../replica/identity/reissue.js';
 import { isSameWish } from '../../replica/log/log.js';
+import { withReissuedNeeded } from '../../replica/space/built-on.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
 import { bringShown, holderOf, unsettledUpdates } from '../../replica/space/unsynced.js';
 import { mustHaveRoom } from '../../replica/space/writing.js';
@@ -155,7 +156,7 @@ function withTimesOfNeeded(update: Update, left: ReadonlyMap<string, Update>): U
   const named = needed.map(({ id, formerly = id, at }) => ({ ...formerly, at }));
   const lastOfEach = new Map(named.map((one) => [one.replica, one]));
   const seen = [...lastOfEach.values(), ...context.seen ?? []].slice(0, awaitedMax);
-  return { ...update, context: { ...context, seen } };
+  return withReissuedNeeded({ ...update, context: { ...context, seen } }, needed);
 }
 
 /**

@@ -54,9 +54,10 @@ export interface Context {
   /**
    * For each other device, the first id and the time of the last pending update that the author had
    * seen, from a peer or a file. A number alone is not enough, because a copy may use it too. Only
-   * the first update that follows a signed one names it. Commits leave it out.
+   * the first update that follows a signed one names it. A needed update that was reissued is also
+   * listed under its new id, with the first one in `formerly`. Commits leave it out.
    */
-  readonly seen?: readonly (UpdateId & { readonly at: number })[] | undefined;
+  readonly seen?: readonly (UpdateId & Pick<Update, 'at' | 'formerly'>)[] | undefined;
   /**
    * The commits of other devices that the author had seen, and that a server has lost without a
    * recovery. Few of them come again, so nobody waits for them. Commits leave it out.

@@ -362,7 +362,9 @@ function readContext(value: unknown, at: number): Context {
 
 function readSeen(value: unknown): SeenUpdate {
   const fields = fieldsOf(value, '');
-  return { ...idIn(fields), at: integer(fields.at, 'at', 0, limits.atMax) };
+  const seen = { ...idIn(fields), at: integer(fields.at, 'at', 0, limits.atMax) };
+  if (fields.formerly === undefined) return seen;
+  return { ...seen, formerly: readId(fields.formerly, 'formerly') };
 }
 
 const readNumbers = (

@@ -7,8 +7,8 @@ import { neededBy } from '../../model/index.js';
 import type { ReadSet } from '../../model/index.js';
 import { OxbowError, updateKey } from '../../protocol/index.js';
 import { explain } from '../../protocol/data/explain.js';
-import { needsMax } from '../../protocol/data/limits.js';
-import type { Effect, Needs, ReplicaId, UpdateId } from '../../protocol/index.js';
+import { awaitedMax, needsMax } from '../../protocol/data/limits.js';
+import type { Effect, Needs, ReplicaId, Update, UpdateId } from '../../protocol/index.js';
 import type { LogEntry } from '../log/log.js';
 import { isWithin } from '../log/place.js';
 import type { Layers } from '../log/layers.js';
@@ -104,4 +104,16 @@ export function needsOf(
   const undoneAs = undoes.entry?.execution.outcome;
   const needs = { policy, seqs, undoes: undoes.id };
   return undoneAs && undoneAs.kind !== 'applied' ? { ...needs, undoneAs } : needs;
+}
+
+/**
+ * `needs` names updates by their present ids, and `context.seen` by their first ones. So the needed
+ * updates that were reissued are added with both, or a copy's update could stand in for them.
+ */
+export function withReissuedNeeded(update: Update, needed: readonly Update[]): Update {
+  const named = needed.flatMap(({ id, at, formerly }) => (formerly ? { ...id, at, formerly } : []));
+  if (named.length === 0) return update;
+  // The last ones go first, because a missing proof also counts for the numbers before it.
+  const seen = [...update.context.seen ?? [], ...named.reverse()].slice(0, awaitedMax);
+  return { ...update, context: { ...update.context, seen } };
 }

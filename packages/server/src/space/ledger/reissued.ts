@@ -23,6 +23,7 @@ const RIVALS_MAX = 8;
 const REJECTION_CHARS_MAX = 512;
 
 interface Settled {
+  readonly id: UpdateId;
   readonly user: string | null;
   readonly name: string | undefined;
   readonly at: number | undefined;
@@ -78,6 +79,12 @@ export class Reissued {
    */
   has(first: UpdateId, at?: number): boolean {
     return this.#settled.of(updateKey(first)).some((one) => at === undefined || one.at === at);
+  }
+
+  /** Like `has`, but only if the update is committed under this new id. */
+  hasUnder(id: UpdateId, first: UpdateId, at: number): boolean {
+    return this.#settled.of(updateKey(first))
+      .some((one) => one.at === at && updateKey(one.id) === updateKey(id));
   }
 
   /** Like `has`, for an update that is committed under its first id. */
@@ -147,7 +154,7 @@ class SettledById {
 }
 
 function settledBy({ csn, at, id, lamport, user, outcome, body }: CommitEntry): Settled {
-  const settled = { user, name: body?.name, at: body?.at, outcome };
+  const settled = { id, user, name: body?.name, at: body?.at, outcome };
   if (outcome.kind !== 'rejected' || outcome.detail === undefined) return settled;
   const text = encodeEntry({ csn, at, id, lamport, user, outcome, effects: [] });
   const { kind, code } = outcome;

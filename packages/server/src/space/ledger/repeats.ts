@@ -65,7 +65,11 @@ export class Repeats {
 
   /** True only if this very update is known to be committed, and not just one with its id. */
   proves(seen: SeenUpdate): boolean {
-    const { replica, seq, at } = seen;
+    const { replica, seq, at, formerly } = seen;
+    if (formerly !== undefined) {
+      return [formerly, standInFor(formerly)]
+        .some((first) => this.#reissued.hasUnder(seen, first, at));
+    }
     const last = this.#parts.ledger.newestOf(replica);
     return (last?.seq === seq && last.madeAt === at)
       || [seen, standInFor(seen)].some((first) => this.#reissued.has(first, at))
