@@ -101,7 +101,7 @@ test('a receipt goes from local to committed, and reports each change once per t
   receipt.onChange(() => stages.push(receipt.stage));
   one.write();
   one.endTurn();
-  one.space.learned({ summary: { history: '', csn: 0, vector: { [replicaId('me')]: 1 } }, settledSeq: 0 });
+  one.space.learned({ summary: { history: '', csn: 0, vector: {} }, settledSeq: 1 });
   one.endTurn();
   one.commit(committed(1, own(one)));
   one.endTurn();
