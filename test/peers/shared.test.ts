@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { World, type Member } from './world.js';
 
 const write = (world: World, member: Member) =>
@@ -58,5 +58,26 @@ describe('an update without a server', () => {
     world.connect(ann, bob);
     world.pass(1);
     expect([receipt.id, receipt.stage]).toEqual([{ replica: copy.machine.replica, seq: 1 }, 'saved']);
+  });
+});
+
+describe('an update that a server has only in memory', () => {
+  it('stays saved and unsynced when its author connects again, until it is committed', () => {
+    const world = new World();
+    const ann = world.member('ann');
+    ann.online();
+    world.pass(1);
+    const stalledDisk = vi.spyOn(world.server.disk, 'run').mockReturnValue(false);
+    const receipt = write(world, ann);
+    world.settle();
+    ann.cut();
+    world.pass(2);
+    const lastHeard = [...world.server.heard.values()].at(-1);
+    const opened = lastHeard?.find((message) => message.kind === 'opened');
+    expect(opened?.summary.vector).toEqual({ [ann.machine.replica]: 1 });
+    expect([receipt.stage, ann.machine.unshared.unsynced]).toEqual(['saved', 1]);
+    stalledDisk.mockRestore();
+    world.pass(1);
+    expect([receipt.stage, ann.machine.unshared.unsynced]).toEqual(['committed', 0]);
   });
 });

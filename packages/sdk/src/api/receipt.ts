@@ -88,7 +88,7 @@ export class Receipt {
    *
    * - `local`: it is in memory on this device.
    * - `saved`: it is on this device's disk.
-   * - `shared`: another replica or the server has it.
+   * - `shared`: another replica or the server has saved it.
    * - `committed`: the server has given it its final place in the order of all updates.
    *
    * If the replica has fallen back to memory, updates don't reach `saved`.

@@ -3,8 +3,8 @@
  * a replica in memory, and for logging out. The replica sends its work in any case, so a call
  * only finds that work (sync-work.ts), and decides when to give up (sync-waits.ts).
  *
- * Waiting for `health.unsynced` to reach zero would not do. It ignores updates that the server has
- * received but not decided, and it never ends in a program that keeps writing.
+ * Waiting for `health.unsynced` to reach zero would not do. It ignores updates that are `shared`
+ * but not committed, and it never ends in a program that keeps writing.
  */
 import type { CallParts, Synced, SyncGoal, SyncOptions } from '../../api/features.js';
 import type { Clock } from '../../drivers/clock.js';

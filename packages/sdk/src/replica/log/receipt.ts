@@ -11,7 +11,7 @@ import type { Listeners } from '../primitives/listeners.js';
  *
  * - `local`: it is only in this program's memory.
  * - `saved`: it is on this device's disk.
- * - `shared`: another replica or a server has it.
+ * - `shared`: another replica or a server has saved it.
  * - `committed`: the server has given it its final place in the order.
  *
  * An update goes back to `local` only if it has to be sent again under a new ID.

@@ -697,8 +697,8 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     if (showsClone(this.#state, asked, told)) return this.#received(false, 'cloned');
     if (!isLeaderTab) return;
     if (summary.csn === 0) this.#state.isEmpty = true;
-    const seq = Math.max(settledSeq, summary.vector[asked] ?? 0);
-    this.stages.raise('shared', { ...summary.vector, [asked]: seq });
+    // The updates in the summary don't count, because the server may have them only in memory.
+    this.stages.raise('shared', { [asked]: settledSeq });
   }
 
   newestOf(replica: ReplicaId): Mark | undefined {
