@@ -153,6 +153,33 @@ describe.runIf(chromium).each([...EXAMPLES, ...SHORT_GUIDES])('the %s example', 
     expect(problems).toEqual([]);
   }, TEST_MS);
 
+  test('tells the user about a tick on a todo that another device has removed', async () => {
+    await Promise.all(commandsOf(example, 'Run it').map(project.start));
+    const { page: phone } = await newDevice('flo');
+    const { page, problems } = await newDevice('flo');
+    let delivery = Promise.resolve();
+    await page.routeWebSocket(({ pathname }) => pathname === '/sync', (socket) => {
+      socket.connectToServer().onMessage((message) => void delivery.then(() => socket.send(message)));
+    });
+    await page.reload();
+    await untilLive(page);
+    await add(page, 'Milk');
+    await mustList(phone, ['Milk']);
+
+    let deliver = (): void => {};
+    delivery = new Promise((resolve) => { deliver = resolve; });
+    await press(phone, 'Remove');
+    await expect.poll(() => htmlFor(phone), PATIENT).not.toContain('aria-label="Milk"');
+    await page.getByRole('checkbox', { name: 'Milk' }).click();
+    deliver();
+
+    const notice = page.getByRole('alert').filter({ hasText: 'A change to a todo was not saved.' });
+    await notice.getByRole('button', { name: 'Discard' }).click();
+    await notice.waitFor({ state: 'detached' });
+    await mustList(page, []);
+    expect(problems).toEqual([]);
+  }, TEST_MS);
+
   const isShort = SHORT_GUIDES.some((guide) => guide === example);
 
   if (isShort) test('in production keeps a private list that opens offline, and is gone after the logout', async () => {

@@ -1,14 +1,16 @@
 'use client';
 import { useQuery } from '@oxbow/sdk/queries/react';
-import { useReplica, useSpace } from '@oxbow/sdk/react';
+import { useConflicts, useReplica, useSpace } from '@oxbow/sdk/react';
 import Link from 'next/link';
 import { v4 as uuid } from 'uuid';
-import type { Todo } from '@/lib/app';
+import { messageOf, type Todo } from '@/lib/app';
 import { client } from '@/lib/client';
 
 export function Todos({ user, server }: { user: string; server?: Todo[] }) {
   const replica = useReplica(client, user);
-  const mutate = useSpace(replica, `todos/${user}`)?.mutate;
+  const space = useSpace(replica, `todos/${user}`);
+  const mutate = space?.mutate;
+  const conflicts = useConflicts(space);
   const list = useQuery(replica, 'list', { spaces: [`todos/${user}`], server });
 
   function add(form: FormData) {
@@ -31,6 +33,12 @@ export function Todos({ user, server }: { user: string; server?: Todo[] }) {
           />
           <Link href={`/todos/${id}`}>{title}</Link>{' '}
           <button onClick={() => mutate?.remove(id)}>Remove</button>
+        </p>
+      ))}
+      {conflicts.map((conflict) => (
+        <p role="alert" key={`${conflict.id.replica}/${conflict.id.seq}`}>
+          {messageOf(conflict)}{' '}
+          <button onClick={() => conflict.dismiss()}>Discard</button>
         </p>
       ))}
     </fieldset>

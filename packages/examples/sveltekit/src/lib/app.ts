@@ -1,10 +1,10 @@
-import { defineApp, mutation, table } from '@oxbow/sdk';
+import { defineApp, mutation, table, type ConflictOf } from '@oxbow/sdk';
 import { query } from '@oxbow/sdk/queries';
 import { z } from 'zod';
 
 export type Todo = { id: string; title: string; done: boolean; at: number };
 
-export default defineApp({
+const app = defineApp({
   name: 'todos',
   version: 1,
   tables: { todo: table<Todo>()({ key: 'id', indexes: { byTime: ['at'] } }) },
@@ -30,3 +30,11 @@ export default defineApp({
     }),
   },
 });
+export default app;
+
+/** The conflict of a new todo may hold the only copy of its title. */
+export function messageOf(conflict: ConflictOf<typeof app>) {
+  return conflict.name === 'add'
+    ? `“${conflict.args.title}” was not saved.`
+    : 'A change to a todo was not saved.';
+}

@@ -1,12 +1,19 @@
 <script lang="ts">
-  import { useQuery, useReplica, useSpace } from '@oxbow/sdk/svelte';
+  import {
+    useConflicts,
+    useQuery,
+    useReplica,
+    useSpace,
+  } from '@oxbow/sdk/svelte';
   import { v4 as uuid } from 'uuid';
+  import { messageOf } from '#lib/app.ts';
   import { client } from '#lib/client.ts';
 
   const { data } = $props();
   const replica = useReplica(client, () => data.user);
   const space = useSpace(replica, () => `todos/${data.user}`);
   const mutate = $derived(space.current?.mutate);
+  const conflicts = useConflicts(space);
   const list = useQuery(replica, 'list', () => ({
     spaces: [`todos/${data.user}`],
     server: data.todos,
@@ -38,3 +45,9 @@
     </p>
   {/each}
 </fieldset>
+{#each conflicts.current as conflict}
+  <p role="alert">
+    {messageOf(conflict)}
+    <button onclick={() => conflict.dismiss()}>Discard</button>
+  </p>
+{/each}
