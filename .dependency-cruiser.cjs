@@ -104,7 +104,7 @@ module.exports = {
     {
       name: 'examples-use-package-entries', severity: 'error',
       from: { path: '^packages/examples/' },
-      to: { path: '^packages/(sdk|server)/src/(?!(index|node|peers|group|pairing|in-page/index|app-tests/index|files|backend|workspaces|watch|search|order|undo|pages|offline|text|text-codemirror|text-prosemirror|queries|calls|react/use-query|react/use-text|model/entry|model/several-spaces|protocol/entry|react/index|tanstack/index|inspector/index)\\.ts)' },
+      to: { path: '^packages/(sdk|server)/src/(?!(index|node|peers|group|pairing|in-page/index|app-tests/index|files|backend|workspaces|watch|search|order|undo|pages|offline|text|text-codemirror|text-prosemirror|queries|calls|react/use-query|react/use-text|react/index|tanstack/index|inspector/index)\\.ts)' },
     },
     { name: 'pure-has-no-node', severity: 'error', from: { path: pure, pathNot: test }, to: { dependencyTypes: ['core'] } },
     { name: 'sources-never-import-tests', severity: 'error', from: { path: '^packages/', pathNot: test }, to: { path: `^test/|${test}` } },

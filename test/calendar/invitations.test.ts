@@ -1,11 +1,12 @@
+/** Runs the calendar's mutations that write to personal calendars, as the server does. */
 import { execute, Tables, type ArgsOf, type MutationName } from '@oxbow/sdk/model';
 import type { Outcome, ReplicaId, SpaceId } from '@oxbow/sdk/protocol';
 import { OtherSpaces } from '@oxbow/sdk/several-spaces';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { calendar } from './app.js';
-import { calendarOf } from './calendar-of.js';
-import type { BookInput } from './shapes.js';
-import { STARTER_ROOMS } from './starter.js';
+import { calendar } from '../../packages/examples/calendar/src/app.js';
+import { calendarOf } from '../../packages/examples/calendar/src/calendar-of.js';
+import type { BookInput } from '../../packages/examples/calendar/src/shapes.js';
+import { STARTER_ROOMS } from '../../packages/examples/calendar/src/starter.js';
 
 const HOUR = 3_600_000;
 const DAY = Date.UTC(2026, 4, 4);

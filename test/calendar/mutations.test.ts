@@ -1,13 +1,14 @@
+/** Runs the calendar's mutations and their inverses directly on tables, as the server does. */
 import { execute, inverseOf, parseArgs, Tables, type ArgsOf, type MutationName } from '@oxbow/sdk/model';
 import type { Effect, Outcome, ReplicaId } from '@oxbow/sdk/protocol';
 import fc from 'fast-check';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { runs } from '../../../../test/chance.js';
-import { calendar } from './app.js';
+import { runs } from '../chance.js';
+import { calendar } from '../../packages/examples/calendar/src/app.js';
 import {
   LENGTH_MAX_MS, TIME_MAX, type Booking, type BookInput, type BookSeriesInput,
-} from './shapes.js';
-import { personOf, STARTER_ROOMS } from './starter.js';
+} from '../../packages/examples/calendar/src/shapes.js';
+import { personOf, STARTER_ROOMS } from '../../packages/examples/calendar/src/starter.js';
 
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
