@@ -100,7 +100,7 @@ test('the admin token is read from a file, or derived from the secret without re
 const flaws: [flags: ClusterFlags, why: RegExp][] = [
   [{ cluster: 'a=h:1' }, /--node/],
   [{ node: 'a' }, /--node a needs --cluster/],
-  [{ peer: 'h:1' }, /--peer needs --node/],
+  [{ peer: 'h:1' }, /--peer needs --node\. For sync between devices, see --peers/],
   [{ cluster: 'a=h:1', node: 'a', peer: 'h:1' }, /--peer is for a node that starts alone/],
   [{ cluster: 'a=h:1', node: 'a', clusterTlsCa: 'x' }, /belong together/],
   [{ clusterSecretFile: 'x' }, /--cluster-secret-file needs --cluster/],

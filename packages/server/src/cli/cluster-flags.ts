@@ -53,7 +53,7 @@ function listOf(
   }
   if (flags.cluster !== undefined) return parseNodeList(flags.cluster);
   if (flags.peer === undefined) return file.nodes;
-  if (node === undefined) throw invalid('--peer needs --node');
+  if (node === undefined) throw invalid('--peer needs --node. For sync between devices, see --peers');
   return parseNodeList(`${node}=${flags.peer}`);
 }
 

@@ -147,6 +147,7 @@ describe('the file of --peers', () => {
 
   it('is refused with the reason if it cannot be used', () => {
     expect(open).toThrow('oxbow peers-key');
+    expect(open).toThrow('For the address of a node of a cluster, see --peer.');
     addPeersKey(path);
     const broken: readonly [(fields: { keys: unknown[] }) => object, string][] = [
       [() => ({ keys: [] }), 'no `secret`'],

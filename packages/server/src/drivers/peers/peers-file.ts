@@ -112,7 +112,8 @@ const fieldsOf = (file: Setting): Readonly<Record<typeof FIELDS[number], Setting
 
 function readPeers(path: string): Peers {
   if (!existsSync(path)) {
-    throw new OxbowError('config-invalid', `Cannot find '${path}'. Create it with \`oxbow peers-key ${shellWord(path)}\`.`);
+    throw new OxbowError('config-invalid', `Cannot find '${path}', the file with the keys for sync between devices. ` +
+      `Create it with \`oxbow peers-key ${shellWord(path)}\`. For the address of a node of a cluster, see --peer.`);
   }
   const { keys, certificateDays, vouchers, revoked } = fieldsOf(readJson(path, WHAT));
   const { value: days = CERTIFICATE_DAYS } = certificateDays;
