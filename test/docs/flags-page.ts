@@ -10,7 +10,7 @@ import { wrapped } from './wrapped.js';
 export const flagsPage = (): string => `# Commands and flags
 
 \`oxbow COMMAND --help\` prints the same. [Running a server](../operate/server.md) and
-[A cluster](../operate/cluster.md) explain how the flags work together.
+[Clusters and high availability](../operate/cluster.md) explain how the flags work together.
 
 Every flag can come from the environment variable beside it.
 

@@ -74,6 +74,12 @@ test('every page and section of the docs that a message or comment names exists'
   expect(missing).toEqual([]);
 });
 
+test.each(['sdk', 'server'])('every page that the README of @oxbow/%s names is in the manual', (name) => {
+  const named = read(`packages/${name}/README.md`).match(/(?<=`)[\w/-]+\.md(?=`)/g) ?? [];
+  expect(named).not.toEqual([]);
+  expect(named.filter((page) => !pages.includes(`docs/${page}`))).toEqual([]);
+});
+
 test.each([
   ['operate/capacity', 'how-much-data'],
   ['operate/cluster', 'a-damaged-state-without-other-nodes'],
