@@ -83,7 +83,18 @@ export class PartEntry extends LogEntry {
   }
 }
 
+/** The space that has announced a commit, and the history in which that commit exists. */
+export interface Announcement {
+  readonly space: SpaceId;
+  readonly history: string;
+}
+
 export class JointLog extends TentativeLog {
+  /**
+   * The entries whose commits another space has announced while this one had no history yet. See
+   * `JointSpace.dropLostAnnouncements`.
+   */
+  readonly announced = new Map<LogEntry, Announcement>();
   readonly #space: SpaceId;
   readonly #onArrival: (entries: readonly LogEntry[]) => void;
   /**

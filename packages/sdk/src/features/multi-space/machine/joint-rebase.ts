@@ -63,6 +63,7 @@ export class JointRebase extends Rebase {
     if (part !== undefined) {
       // What the update has written in its own space stays until its commit arrives there, too.
       part.whole.isDecided = true;
+      this.#announce(part.whole, this.#find(part.home));
       this.dropPart(part);
       // The update may be in the log twice, under its first id and a new one. Remove both.
       for (const twin of this.#own.joint.log.dueAt(entry.csn)) this.dropPart(twin);
@@ -87,11 +88,23 @@ export class JointRebase extends Rebase {
       if (neighbour === undefined || part === undefined) continue;
       const csn = parts?.[space] ?? 0;
       // A space that has another history may never get this commit.
-      const own = this.#find(this.#own.joint.space)?.history ?? '';
-      const willArrive = csn > neighbour.csn && !isForeign(own, neighbour.history);
-      if (willArrive) neighbour.joint.log.setDue(part, csn);
-      else this.#removePart(this.#reach(space, part), part);
+      const willArrive = csn > neighbour.csn && !isForeign(this.#history, neighbour.history);
+      if (willArrive) {
+        neighbour.joint.log.setDue(part, csn);
+        this.#announce(part, neighbour);
+      } else this.#removePart(this.#reach(space, part), part);
     }
+  }
+
+  get #history(): string {
+    return this.#find(this.#own.joint.space)?.history ?? '';
+  }
+
+  /** `entry` now waits in the log of `neighbour` for a commit that this space has heard of. */
+  #announce(entry: LogEntry, neighbour: Neighbour | undefined): void {
+    if (neighbour?.history !== '') return;
+    const { space } = this.#own.joint;
+    neighbour.joint.log.announced.set(entry, { space, history: this.#history });
   }
 
   /** Removes what an update of another space has written to this one. */

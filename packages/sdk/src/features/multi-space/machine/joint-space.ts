@@ -6,7 +6,7 @@
 import { refusalByPredecessors } from '../../../model/run/predecessors.js';
 import type { AppDefinition, Done, DoneThere, Execution, Reader } from '../../../model/index.js';
 import { OtherSpaces } from '../../../model/run/other-spaces.js';
-import { OxbowError } from '../../../protocol/index.js';
+import { isForeign, OxbowError, realHistory } from '../../../protocol/index.js';
 import type {
   CommitEntry, Delays, Effect, Outcome, Sending, SpaceId, Update,
 } from '../../../protocol/index.js';
@@ -181,6 +181,27 @@ export class JointSpace implements Neighbours, Joint {
       const parts = log.parts.map(({ whole }) => whole);
       this.rerun([...log.entries.filter(isOverSpaces), ...parts], change);
     };
+  }
+
+  /**
+   * A space without a history cannot notice a restore in `replaced`. So it stops waiting for an
+   * announced commit if its first history is another one, or if the announcing space gets another
+   * one first. The latter is all that it ever hears if it is empty on the restored server.
+   */
+  dropLostAnnouncements(change: ChangeLog): void {
+    const { announced } = this.log;
+    for (const [entry, { space, history }] of announced) {
+      const own = this.find(this.space)?.history ?? '';
+      const present = own || (this.find(space)?.history ?? '');
+      const isLost = isForeign(realHistory(history), realHistory(present));
+      if (isLost || entry.removed || own !== '') announced.delete(entry);
+      if (!isLost || entry.removed) continue;
+      if (entry instanceof PartEntry) dropParts([entry], change);
+      else {
+        entry.isDecided = false;
+        this.rerun([entry], change);
+      }
+    }
   }
 
   /**

@@ -66,7 +66,10 @@ export const joinSpaces: JoinSpaces = (machine) => {
         // Peers bring commits while no server can repeat its refusal of a reopened space.
         const wasRefused = right.value === undefined && peers?.isForbidden(space) === true;
         const isForbidden = wasRefused || lacksRight(forbidden ?? tabs?.stallOf(space));
-        jointOf(replica)?.setForbidden(isForbidden, replica.insides.settler.change);
+        const joint = jointOf(replica);
+        const { change } = replica.insides.settler;
+        joint?.setForbidden(isForbidden, change);
+        joint?.dropLostAnnouncements(change);
       }
       sending.endTurn();
     },
