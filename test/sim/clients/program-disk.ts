@@ -33,6 +33,8 @@ export class ProgramDisk implements Storage {
   unreadable = 0;
   /** Called with each transaction that has happened, also if the program gets no answer. */
   onApplied: ((ops: readonly StoreOp[]) => void) | undefined;
+  /** Called when an empty store replaces a deleted one, before the program hears of it. */
+  onRenewed: (() => void) | undefined;
   #isGone = false;
   /**
    * How often a deleted store was replaced by a new one. Transactions that began before the last
@@ -136,6 +138,7 @@ export class ProgramDisk implements Storage {
       renew: (done) => this.#later(() => {
         this.#isGone = false;
         this.#renewals += 1;
+        this.onRenewed?.();
         done({ ok: true, value: undefined });
       }),
       close: (done) => this.#later(() => done({ ok: true, value: undefined })),

@@ -130,6 +130,7 @@ export class SimProgram implements Viewer, Customer {
     this.#disk = copyOf === undefined
       ? new ProgramDisk(world, this.process, disk)
       : copyOf.#disk.copyFor(this.process, disk.random);
+    this.#disk.onRenewed = () => this.#forgotReleasedSpaces();
     this.#ownCommits = new OwnCommits(parts.setting);
     this.#logTrims = new LogTrims(parts.setting, name);
     this.#cashier = new Cashier({ setting: parts.setting, process: this.process, random: random.fork('cashier') });
@@ -364,10 +365,22 @@ export class SimProgram implements Viewer, Customer {
     this.#closed.clear();
     this.#trace('has its store deleted');
     this.#disk.delete();
-    // The new store is written from memory, so the own commits of all other spaces are gone.
+    this.#forgotReleasedSpaces();
+  }
+
+  /**
+   * The new store is written from memory, so the own commits and conflicts of all other spaces are
+   * gone. That includes a space that was closed before the replica could notice the deletion.
+   */
+  #forgotReleasedSpaces(): void {
     for (const space of this.#parts.spaces) {
-      const isInMemory = this.#host?.machine.space(spaceId(space)) !== undefined;
-      if (!isInMemory) this.#parts.setting.shown.forgot(this.name, space);
+      if (this.#host?.machine.space(spaceId(space)) !== undefined) continue;
+      this.#parts.setting.shown.forgot(this.name, space);
+      // An update without a commit must have kept its space in memory, so it stays in `saved`.
+      const truth = truthOf(this.#parts.setting, space);
+      for (const key of this.savedIn(space).keys()) {
+        if (truth.everHeld(key)) this.saved.delete(key);
+      }
     }
   }
 
