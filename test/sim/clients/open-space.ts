@@ -182,4 +182,4 @@ export const spaceId = (name: string): SpaceId =>
   name as SpaceId;
 
 /** Reads the number of lost updates from the message of an error, which has no field for it. */
-export const countIn = (message: string): number => Number(/ (\d+) of your updates/u.exec(message)?.[1]);
+export const countIn = (message: string): number => Number(/ (\d+) of your updates/u.exec(message)?.[1] ?? 0);
