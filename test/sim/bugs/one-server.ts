@@ -282,8 +282,8 @@ const bugs: readonly ListedBug[] = [
     breaks: 'users hear what a restored server has forgotten',
     faults: { ...RESTORED, keptEntries: 4 },
     file: `${sdk}/replica/identity/rolled-back.ts`,
-    find: 'if (isOwn(replica)) forgotten += Math.max(0, seq - after.seqOf(replica));',
-    put: 'void [replica, seq];',
+    find: 'forgotten += seq - used;',
+    put: 'void used;',
   },
   {
     name: 'own-commits-trimmed',

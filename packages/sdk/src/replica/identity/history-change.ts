@@ -25,7 +25,8 @@ import {
 } from './own-commits.js';
 import { dated } from './reissue.js';
 import {
-  forgottenError, inDoubt, isOwnCommit, isThereAfter, rolledBack, unverifiedError, type RolledBack,
+  forgottenError, inDoubt, isOwnCommit, isThereAfter, rolledBack, unverifiedError,
+  type ComparedIds, type RolledBack,
 } from './rolled-back.js';
 
 /** The part of `SpaceState` that another history affects. */
@@ -112,26 +113,35 @@ export class HistoryChange {
     return rolledBack({
       before, after, tables, user, kept: own, isOwn: (id) => isKnown(id) || older.has(id),
       returns: isRecoveringHistory(history) ? mayReturn : undefined,
-      forked: this.#forkedIds(own, before),
+      ...this.#compareIds(own, before),
     });
   }
 
   /**
-   * The replica ids whose last update in the new history is not the one that we know under its
-   * number, or is one of ours that we have never made. Only the leader tab can tell the latter.
+   * Compares each replica's last update in the new history with the one that we know under its
+   * number. An id is forked if they differ, or if it is ours and we have never used that number,
+   * and unproven if a time is missing. Other tabs know less than the leader tab, which decides.
    */
-  #forkedIds(own: readonly CommitEntry[], before: Ledger): ReplicaId[] {
+  #compareIds(own: readonly CommitEntry[], before: Ledger): ComparedIds {
     const { ledger, conflicts, layers: { log }, ids, isLeaderTab } = this.#state;
     const times = new Map<string, number | undefined>();
     for (const { id, askedAt } of conflicts.list) times.set(updateKey(id), askedAt);
     for (const line of [...own.map(ledgerLineOf), ...before.lines()]) {
       times.set(updateKey(line), line.madeAt);
     }
-    return ledger.lines().filter((line) => {
+    const forked: ReplicaId[] = [];
+    const unproven: ReplicaId[] = [];
+    for (const line of ledger.lines()) {
+      const { replica, seq, madeAt } = line;
       const at = times.get(updateKey(line)) ?? log.get(line)?.update.at;
-      if (at !== undefined) return at !== (line.madeAt ?? at);
-      return isLeaderTab && ids.isOurs(line.replica) && line.seq > before.seqOf(line.replica);
-    }).map(({ replica }) => replica);
+      if (at !== undefined && madeAt !== undefined) {
+        if (at !== madeAt) forked.push(replica);
+      } else if (isLeaderTab) {
+        const isNeverMade = at === undefined && ids.isOurs(replica) && seq > before.seqOf(replica);
+        (isNeverMade ? forked : unproven).push(replica);
+      }
+    }
+    return { forked, unproven };
   }
 
   /** Keeps the own commits that the new rows include, and marks those that must return. */
@@ -166,12 +176,12 @@ export class HistoryChange {
    * A server was restored from a backup and has lost own updates that were committed. Lists them as
    * conflicts, so that the user can repeat them.
    */
-  #rollBack({ records, forgotten, isGone }: RolledBack, before: Ledger): void {
+  #rollBack({ records, forgotten, mayLackMore, isGone, isKept }: RolledBack, before: Ledger): void {
     const { undos, isLeaderTab, csn, deletedCsn } = this.#state;
     undos.rollBack(isGone);
     // A newer backup, or the end of a split, may bring back what an earlier history had lost. But a
     // number that was in use while the update was listed belongs to the update of a copy.
-    this.dropRolledBack(({ id }) => !isGone(id) && id.seq > before.seqOf(id.replica));
+    this.dropRolledBack(({ id }) => isKept(id) && id.seq > before.seqOf(id.replica));
     for (const record of records) {
       this.#settler.putConflict(record);
       const { undoes: id, name, version, args } = record;
@@ -182,7 +192,8 @@ export class HistoryChange {
     for (const { id } of undos.forget((one) => isGone(one.id))) this.#owner.changes.undoRemoved(id);
     // Only the tab that writes to the disk reports this. Other tabs may have started later, and
     // know less.
-    if (forgotten > 0 && isLeaderTab) this.#owner.report(forgottenError(forgotten));
+    if (!isLeaderTab) return;
+    if (forgotten > 0 || mayLackMore) this.#owner.report(forgottenError(forgotten));
   }
 
   /**

@@ -388,3 +388,65 @@ test('lost commits stay listed when further restores bring the updates of a copy
     expect(world.inbox).toEqual([['1', 'unknown'], ['2', 'rolled-back']]);
   }
 });
+
+// reason: the matcher stands for a string.
+const DOUBT = { code: 'updates-rolled-back', message: expect.stringContaining('may have lost') as string };
+
+test('the user is warned if a copy may have gone beyond the commits of a former replica id', () => {
+  const { world } = lostUnderUsedNumbers(3);
+  world.one.space.reissue(replicaId('renamed'));
+
+  world.one.space.receiveBase(world.primary.base());
+
+  expect(world.one.errors).toMatchObject([DOUBT]);
+});
+
+test('a lost commit stays listed when a further restore brings a copy that has gone beyond it', () => {
+  const { world, without } = lostUnderUsedNumbers(3);
+  world.one.space.receiveBase(without);
+  world.one.space.reissue(replicaId('renamed'));
+
+  world.one.space.receiveBase({ ...world.primary.base(), history: 'second' });
+
+  expect(world.inbox).toEqual([['1', 'unknown'], ['2', 'unknown']]);
+});
+
+test('nobody is warned if the new history ends with a commit that is kept here', () => {
+  const world = new Restored();
+  for (const id of '123') world.put(id);
+  world.sync();
+
+  world.restore(2);
+
+  expect(world.inbox).toEqual([['3', 'rolled-back']]);
+  expect(world.one.errors).toEqual([]);
+});
+
+/** The commits me/1 and me/2, of which the device has kept only the line in its ledger. */
+function erasedAndLost() {
+  const { world } = lostUnderUsedNumbers(2);
+  const { space } = world.one;
+  const erased = { history: 'h', csn: 3, at: 30, lamport: 3, erasedCsn: 3 };
+  space.receiveBase({ ...erased, ledger: space.ledger(), pages: [] });
+  return world;
+}
+
+test('a copy that has used the numbers of commits which are no longer kept does not hide their loss', () => {
+  const world = erasedAndLost();
+
+  world.one.space.receiveBase(world.primary.base());
+
+  expect(world.one.errors).toMatchObject([DOUBT]);
+});
+
+test('the user is warned if the last number of a new history is that of a commit which is no longer kept', () => {
+  const world = erasedAndLost();
+  const { space } = world.one;
+  world.put('3');
+  world.one.commit(...space.tentative.map((update) => committed(4, update)));
+
+  space.receiveBase(world.primary.base());
+
+  expect(world.inbox).toEqual([['3', 'rolled-back']]);
+  expect(world.one.errors).toMatchObject([DOUBT]);
+});

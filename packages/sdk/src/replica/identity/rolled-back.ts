@@ -18,21 +18,31 @@ export interface RolledBack {
   readonly returning: ReadonlySet<CommitEntry>;
   /** How many more updates were lost, of which we know only that they existed. */
   readonly forgotten: number;
+  /** True if further updates may be lost, because only their numbers suggest that they are kept. */
+  readonly mayLackMore: boolean;
   /** True if the rows include another run of a lost update, whose result may differ. */
   readonly hasOtherRun: boolean;
-  /** True unless the new history is known to have the update that we know under this id. */
+  /** True if the new history lacks this number, or a copy has used the replica id there. */
   readonly isGone: (id: UpdateId) => boolean;
+  /** True if the new history is known to have the update that we know under this id. */
+  readonly isKept: (id: UpdateId) => boolean;
 }
 
-export interface Restored {
+/** The replica ids whose numbers in the new history prove nothing. */
+export interface ComparedIds {
+  /** A copy has used these. */
+  readonly forked?: readonly ReplicaId[];
+  /** A copy may have used these. That is also how an ordinary restore of an old backup looks. */
+  readonly unproven?: readonly ReplicaId[];
+}
+
+export interface Restored extends ComparedIds {
   /** The recent commits from before the restore, each with its update. */
   readonly kept: readonly CommitEntry[];
   /** For each replica, the number of its last committed update before the restore. */
   readonly before: Ledger;
   /** The same after the restore. */
   readonly after: Ledger;
-  /** The replica ids that a copy has used in the new history. Their numbers prove nothing. */
-  readonly forked?: readonly ReplicaId[];
   /**
    * True if updates of that replica were made here, under the present replica id or a former one.
    */
@@ -45,23 +55,37 @@ export interface Restored {
 }
 
 export function rolledBack(restored: Restored): RolledBack {
-  const { kept, before, after, forked, isOwn, user, tables, returns } = restored;
+  const { kept, before, after, isOwn, user, tables, returns } = restored;
+  const { forked = [], unproven = [] } = restored;
   const isUsed = ({ replica, seq }: UpdateId): boolean => seq <= after.seqOf(replica);
-  const isGone = (id: UpdateId): boolean => !isUsed(id) || forked?.includes(id.replica) === true;
+  const isGone = (id: UpdateId): boolean => !isUsed(id) || forked.includes(id.replica);
+  const isKept = (id: UpdateId): boolean => !isGone(id) && !unproven.includes(id.replica);
   const isThere = isThereAfter(restored);
   // Imported rows may come without a record of the updates that have made them (import-mark.ts).
   const unknownUntil = Number(tables?.row('.import', keyText('import'))?.['unknownUntil'] ?? -1);
   const returning = new Set<CommitEntry>();
   let forgotten = 0;
+  // Stays positive if an own update is not listed, and nothing proves that its number means it.
+  let doubtful = 0;
   let hasOtherRun = false;
   for (const { replica, seq } of before.lines()) {
-    if (isOwn(replica)) forgotten += Math.max(0, seq - after.seqOf(replica));
+    if (!isOwn(replica)) continue;
+    const used = Math.min(seq, after.seqOf(replica));
+    forgotten += seq - used;
+    if (!isKept({ replica, seq: used })) doubtful += used;
   }
   const records: ConflictRecord[] = [];
   for (const entry of kept) {
     const { id, body } = entry;
-    if (!isOwnCommit(entry, isOwn, user) || !isGone(id)) continue;
-    if (isOwn(id.replica) && !isUsed(id)) forgotten--;
+    if (!isOwnCommit(entry, isOwn, user) || isKept(id)) continue;
+    if (!isGone(id)) {
+      doubtful++;
+      continue;
+    }
+    if (isOwn(id.replica)) {
+      if (isUsed(id)) doubtful--;
+      else forgotten--;
+    }
     const record = recordOf(entry);
     if (record === undefined) continue;
     const isBack = isThere(body?.formerly ?? id, record.askedAt);
@@ -70,7 +94,7 @@ export function rolledBack(restored: Restored): RolledBack {
     else if (returns?.(entry)) returning.add(entry);
     else records.push(isBack === undefined ? inDoubt(record) : record);
   }
-  return { records, returning, forgotten, hasOtherRun, isGone };
+  return { records, returning, forgotten, mayLackMore: doubtful > 0, hasOtherRun, isGone, isKept };
 }
 
 export const inDoubt = (record: ConflictRecord): ConflictRecord =>
@@ -122,9 +146,10 @@ function recordOf({ id, at, outcome, effects, body }: CommitEntry): ConflictReco
   };
 }
 
+/** A `count` of 0 means that no further update is known to be lost, but some may be. */
 export const forgottenError = (count: number): OxbowError => new OxbowError(
   'updates-rolled-back',
-  `A restored server has lost ${count} of your updates that are not listed as conflicts. Check your data.`,
+  `A restored server ${count > 0 ? `has lost ${count}` : 'may have lost some'} of your updates that are not listed as conflicts. Check your data.`,
 );
 
 export const unverifiedError = (space: string): OxbowError => new OxbowError(
