@@ -594,6 +594,9 @@ export class SimTab implements Viewer, Customer {
    * id under which the update was written.
    */
   #follow(space: string, receipt: Receipt, first = receipt.id): void {
+    // A space that is opened again lists the same receipts. Each has one listener, because only
+    // one learns the new first id that an update gets when the page comes back.
+    if (this.#receipts.has(receipt)) return;
     const of = { space, first };
     this.#receipts.set(receipt, of);
     const note = (): void => {
