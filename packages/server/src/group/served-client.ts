@@ -252,8 +252,13 @@ export class ServedClient implements ClientHandler, PastReader {
   #onSignedUpdates(signed: SignedUpdates, chars: number, client: CertifiedClient): void {
     const { space } = signed;
     const feed = this.#feeds.get(space);
+    // The frame may be meant for the former leader, which has got the authors' certificates. So
+    // only flow control sees it, and the client brings the updates again when the space is open.
+    if (feed === undefined) {
+      return this.#toExchanges({ kind: 'updates', space, updates: NONE }, chars);
+    }
     const { message, refused } = client.read(signed, (update, author) => {
-      const isRefused = feed?.cannotSettle(update, author) === true;
+      const isRefused = feed.cannotSettle(update, author);
       if (isRefused && (update.app ?? 1) > this.#node.config.app.version) {
         noteReleaseProblem(this.#node, 'update-newer', space, { user: author.user });
       }

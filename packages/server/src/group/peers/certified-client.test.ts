@@ -89,6 +89,27 @@ describe('the claims of an update that a peer brings', () => {
   });
 });
 
+describe('an update that a peer brings to a new leader before its space is open', () => {
+  it('is not given back, and is committed when the peer brings it again', () => {
+    const server = start();
+    const ann = new Member(server, 'ann');
+    const bob = new Member(server, 'bob');
+    const space = spaceOf('other');
+    ann.client.open('other');
+    const updates = [ann.signed(ann.add(), '', space)];
+
+    // Only the former leader has seen the certificate.
+    bob.say({ kind: 'signed-updates', space, updates });
+    expect(bob.heard.filter(({ kind }) => kind === 'refused')).toEqual([]);
+
+    bob.client.open('other');
+    bob.say(ann.certificate);
+    bob.say({ kind: 'signed-updates', space, updates });
+    expect(bob.client.entries('other'))
+      .toMatchObject([{ user: 'ann', outcome: { kind: 'applied' } }]);
+  });
+});
+
 describe('a server that certifies replicas', () => {
   it('says who a key belongs to, in each space that the replica opens', () => {
     const server = start();
