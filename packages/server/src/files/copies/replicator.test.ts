@@ -21,6 +21,8 @@ type File = PlacedFile & CutFile;
 
 class Cluster {
   readonly rows = new Map<string, FileRow>();
+  /** The space of each file. */
+  readonly #spaces = new Map<string, SpaceId>();
   /** Who votes, as each node believes. */
   readonly views = new Map<string, readonly string[]>();
   readonly diskMs = { a: 1, b: 1, c: 1, d: 1 };
@@ -55,9 +57,12 @@ class Cluster {
         get arrangement() { return voters().join(); },
         holdersOf: () => ({ voters: voters(), isMember: voters().includes(name) }),
         send: (to, ...parts) => Boolean(this.#after(1, () => this.replicator(to).frame(name, Buffer.concat(parts)))),
-        readTable: ({ key }, done) => void this.#after(1, () =>
-          done([...this.rows.values()].filter(({ id }) => (key ?? fileKey(id)) === fileKey(id)))),
-        spacesWith: (_, done) => void this.#after(1, () => done([space], true)),
+        readTable: ({ space: asked, key }, done) => void this.#after(1, () => {
+          const rows = [...this.rows.values()].filter(({ id }) => this.#spaces.get(id) === asked);
+          done(rows.filter(({ id }) => (key ?? fileKey(id)) === fileKey(id)));
+        }),
+        spacesWith: (_, done) => void this.#after(1, () =>
+          done([...new Set([space, ...this.#spaces.values()])], true)),
       },
     });
     this.#nodes.set(name, { replicator, store });
@@ -86,15 +91,22 @@ class Cluster {
 
   commit(row: FileRow): void {
     this.rows.set(row.id, row);
+    const home = this.#spaces.get(row.id) ?? space;
     const entry = { effects: [{ table: FILE_TABLE, key: fileKey(row.id), row }] } as unknown as CommitEntry;
     for (const name of NAMES) {
-      if (this.views.get(name)?.includes(name)) this.replicator(name).saved([{ space, entries: [entry] }]);
+      if (this.views.get(name)?.includes(name)) this.replicator(name).saved([{ space: home, entries: [entry] }]);
     }
   }
 
   /** A stored file that only these nodes have. No commit tells the replicators of it. */
   file(text: string, ...holders: readonly Name[]): File {
-    const file = { ...cutFile(Buffer.from(text), CHUNK), space, place: `${this.rows.size + 1}-0` };
+    return this.fileIn(space, text, ...holders);
+  }
+
+  fileIn(home: SpaceId, text: string, ...holders: readonly Name[]): File {
+    const place = `${this.rows.size + 1}-0`;
+    const file = { ...cutFile(Buffer.from(text), CHUNK), space: home, place };
+    this.#spaces.set(file.id, home);
     this.rows.set(file.id, { id: file.id, place: file.place, user: null, state: 'stored' });
     for (const name of holders) {
       for (const [piece, bytes] of [['list', file.list], ...file.chunks.entries()] as const) {
@@ -212,6 +224,36 @@ test('more files than may wait are all counted as missing, and all come back', (
   cluster.pass(20_000);
   expect(files.map((file) => cluster.holders(file))).toEqual(files.map(() => 'abc'));
   expect(cluster.findings()).toEqual(['files']);
+});
+
+test.each(['team', 'other'])('lost files do not hold up a repair in space %s', (home) => {
+  const cluster = new Cluster({ waitingMax: 4 });
+  const lost = Array.from({ length: 11 }, (_, at) => cluster.file(`lost ${at}`));
+  const file = cluster.fileIn(home as SpaceId, 'last', 'a');
+  cluster.pass(60_000);
+  expect(lost.map(({ id }) => cluster.rows.get(id)?.state)).toEqual(lost.map(() => 'coming'));
+  expect(cluster.holders(file)).toBe('abc');
+});
+
+test('a folder that is put back is found although lost files fill the queue', () => {
+  const cluster = new Cluster({ waitingMax: 4, roundTicks: 10 });
+  for (let at = 0; at < 11; at++) cluster.file(`lost ${at}`);
+  cluster.file('back', 'a', 'b', 'c');
+  for (const row of cluster.rows.values()) {
+    cluster.rows.set(row.id, { ...row, state: 'coming', isLost: true });
+  }
+  cluster.pass(60_000);
+  expect([...cluster.rows.values()].at(-1)?.state).toBe('stored');
+});
+
+test('the scrub reads all files of a slice, even if they are more than may wait', () => {
+  const cluster = new Cluster({ waitingMax: 4, roundTicks: 10, scrubRounds: 1 });
+  const text = 'abcd'.repeat(30);
+  for (let at = 0; at < 11; at++) cluster.file(`${text} ${at}`, 'a', 'b', 'c');
+  const file = cluster.file('last', 'a', 'b', 'c');
+  cluster.flip('b', file);
+  cluster.pass(30_000);
+  expect(cluster.holders(file)).toBe('abc');
 });
 
 test('the scrub finds damage in files that nobody reads, a slice in each round', () => {

@@ -57,6 +57,11 @@ export class Rounds {
   readonly #listingPause: Pause;
   /** Files that the last round found incomplete, and for which repair had no room. */
   #unqueued = 0;
+  /**
+   * For each space, the first file for which repair had no room. The next round begins with these,
+   * the longest waiting first. Otherwise, files that stay lost would take all room in every round.
+   */
+  readonly #resumeAt = new Map<SpaceId, FileId>();
   readonly #lost = new Map<SpaceId, number>();
   readonly #leaving = new Map<SpaceId, number>();
   #isOver = false;
@@ -133,7 +138,9 @@ export class Rounds {
     this.#wanted = new Set();
     this.#isListing = true;
     engine.spacesWith(FILE_TABLE, (withRows, isWhole) => store.spaces((withFolders) => {
-      const spaces = new Set([...withRows, ...withFolders ?? [], ...this.#lost.keys()]);
+      const spaces = new Set([
+        ...this.#resumeAt.keys(), ...withRows, ...withFolders ?? [], ...this.#lost.keys(),
+      ]);
       for (const space of spaces) {
         this.want(space, ...reasons);
         this.#due.add(space);
@@ -200,16 +207,24 @@ export class Rounds {
 
   #compare(space: SpaceId, rows: readonly FileRow[], reasons: Set<Reason>, done: () => void): void {
     const { own, repair, scrub } = this.#parts;
-    inTurn(rows, ({ id, place, state }, next) => {
+    const resumeAt = this.#resumeAt.get(space);
+    const first = Math.max(0, rows.findIndex(({ id }) => id === resumeAt));
+    let firstUnqueued: FileId | undefined;
+    inTurn([...rows.slice(first), ...rows.slice(0, first)], ({ id, place, state }, next) => {
       const file = { space, id, place };
-      if (reasons.has('scrub')) scrub.offer(file);
       own.lacking(file, (lacking) => {
         const isMissing = state === 'stored' && lacking?.length !== 0;
         const isQueued = (state === 'stored' && !isMissing) || repair.add(file, isMissing);
         if (!isQueued && isMissing) this.#unqueued += 1;
-        if (!this.#isOver) next();
+        if (!isQueued) firstUnqueued ??= id;
+        if (this.#isOver) return;
+        if (reasons.has('scrub')) scrub.offer(file, next);
+        else next();
       });
     }, () => {
+      // A space that has had its turn goes to the end of the line.
+      if (firstUnqueued !== resumeAt) this.#resumeAt.delete(space);
+      if (firstUnqueued !== undefined) this.#resumeAt.set(space, firstUnqueued);
       reasons.delete('round');
       reasons.delete('scrub');
       done();
@@ -219,6 +234,7 @@ export class Rounds {
   /** This node is not in the space's group, so it has no rows, and asks the leader for them. */
   #leave(space: SpaceId, places: readonly string[], done: Ended): void {
     this.#lost.delete(space);
+    this.#resumeAt.delete(space);
     count(this.#leaving, space, places.length);
     const { store } = this.#around;
     this.#parts.own.deleteUnused(space, places, (error) => store.places(space, (used) => {

@@ -13,6 +13,8 @@ export class Scrub {
   readonly #waiting: PlacedFile[] = [];
   #slice: number;
   #isReading = false;
+  /** Lets the round go on, which waits while there is no room. */
+  #resumeRound: (() => void) | undefined;
 
   constructor(around: Surroundings, own: OwnCopies) {
     const { clock, limits } = around;
@@ -25,17 +27,20 @@ export class Scrub {
     this.#slice += 1;
   }
 
-  /** Call this once in each slice with each file. */
-  offer(file: PlacedFile): void {
+  /** Call this once in each slice with each file. `done` means that there is room for the next. */
+  offer(file: PlacedFile, done: () => void): void {
     const { scrubRounds, waitingMax } = this.#around.limits;
     const isDue = parseInt(file.id.slice(-8), 16) % scrubRounds === this.#slice % scrubRounds;
-    if (!isDue || this.#waiting.length >= waitingMax) return;
+    if (!isDue) return done();
     this.#waiting.push(file);
     this.#next();
+    if (this.#waiting.length < waitingMax) done();
+    else this.#resumeRound = done;
   }
 
   stop(): void {
     this.#waiting.length = 0;
+    this.#resumeRound = undefined;
   }
 
   #next(): void {
@@ -43,8 +48,11 @@ export class Scrub {
     if (file === undefined) return;
     this.#isReading = true;
     this.#own.check(file, allPieces(file.id, this.#around.rules.chunkBytes), () => {
+      const resumeRound = this.#resumeRound;
+      this.#resumeRound = undefined;
       this.#isReading = false;
       this.#next();
+      resumeRound?.();
     });
   }
 }

@@ -51,7 +51,7 @@ export interface CopyLimits {
   readonly pauseTicksMax: number;
   /** How long another node may take to answer. */
   readonly answerMs: number;
-  /** How many files may wait for repair, and for the scrub. A later round finds the others. */
+  /** How many files may wait for repair, and for the scrub. The others get their turn later. */
   readonly waitingMax: number;
 }
 
