@@ -3,6 +3,7 @@
  * away, to see which losses the check excuses.
  */
 import { describe, expect, test } from 'vitest';
+import type { Update } from '@oxbow/sdk/protocol';
 import { OneSpace } from '../../packages/sdk/src/replica/testing/one-space.js';
 import { Primary } from '../../packages/sdk/src/replica/testing/primary.js';
 import { shelfApp } from '../../packages/sdk/src/replica/testing/shelf-app.js';
@@ -12,7 +13,9 @@ import { countIn } from './clients/open-space.js';
 
 class Laptop {
   readonly one = new OneSpace(shelfApp);
-  readonly server = new Primary(shelfApp, 'h', { user: () => 'ann' });
+  #user = 'ann';
+  readonly #sent: Update[] = [];
+  readonly server = new Primary(shelfApp, 'h', { user: () => this.#user });
   readonly checks = new ShownChecks();
 
   get #screen() {
@@ -25,7 +28,15 @@ class Laptop {
     this.checks.wrote(this.#screen, receipt);
     this.one.write();
     this.server.receive(this.one.space.tentative);
+    this.#sent.push(...this.one.space.tentative);
     this.server.commit(0);
+  }
+
+  /** Somebody else brings the lost updates back, so they write other rows than before. */
+  bringBack(): void {
+    this.#user = 'bob';
+    this.server.receive(this.#sent);
+    while (this.server.commit(0));
   }
 
   receiveCommits(): void {
@@ -81,6 +92,24 @@ describe('a lost update that is newer than a commit which its device keeps', () 
     const { examined, excused } = laptop.check();
     expect(examined).toBe(1);
     expect(Object.values(excused)).toEqual([1]);
+  });
+
+  test('is still excused if it comes back with another result after it was counted', () => {
+    const laptop = withUnknownOutcome();
+    laptop.checks.counted('laptop', laptop.restore());
+    laptop.bringBack();
+    expect(Object.values(laptop.check().excused)).toEqual([1]);
+  });
+
+  test('is not excused by a count if it was back before the device saw the new history', () => {
+    const laptop = new Laptop();
+    laptop.put('skipped');
+    laptop.receiveRows();
+    laptop.server.rollBack(0, 'restored');
+    laptop.bringBack();
+    laptop.receiveRows();
+    laptop.checks.counted('laptop', 1);
+    expect(() => laptop.check()).toThrow(/put me\/1 .*"ann".*, and is .*"bob"/);
   });
 
   test('is not excused by its unknown outcome alone', () => {

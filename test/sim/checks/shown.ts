@@ -72,6 +72,8 @@ export class ShownChecks {
   readonly #counted = new Map<string, number>();
   /** By history, and then by device: the number of the oldest own commit that it last kept. */
   readonly #keptFrom = new Map<readonly CommitEntry[], Map<string, number>>();
+  /** By history, and then by device: how many of its commits the device showed at first. */
+  readonly #enteredAt = new Map<readonly CommitEntry[], Map<string, number>>();
   readonly #partsOf: (entry: CommitEntry) => readonly Effect[];
 
   /** `partsOf` returns what the update of a commit has written to other spaces. */
@@ -109,7 +111,11 @@ export class ShownChecks {
     this.#looked.set(replica, { commits, csn, conflicts });
     this.#seen.set(`${device} ${space}`, (this.#seen.get(`${device} ${space}`) ?? new Map()).set(commits, csn));
     const history = realHistory(replica.insides.state.history);
-    if (history !== '') this.#historiesOf(device, space).set(history, commits);
+    if (history !== '') {
+      this.#historiesOf(device, space).set(history, commits);
+      const entered = this.#enteredAt.get(commits) ?? new Map<string, number>();
+      if (!entered.has(device)) this.#enteredAt.set(commits, entered.set(device, csn));
+    }
     if (before?.commits !== commits || before.csn !== csn) {
       this.#keptFrom.set(commits, (this.#keptFrom.get(commits) ?? new Map()).set(device, oldestKept(replica, commits)));
     }
@@ -202,8 +208,8 @@ export class ShownChecks {
       } else if (made.isForgotten) count(coverage[STAYS], GONE);
       else if (erased.has(entry) || erased.has(final)) count(coverage[STAYS], ERASED);
       else if (this.#isBeyondComparison(entry, final) && this.#unverified.has(`${made.device} ${space}`)) count(coverage[STAYS], UNVERIFIED);
-      else if (final === undefined && this.#wasTooOld(made, entry) && this.#takeCounted(made.device)) count(coverage[STAYS], COUNTED);
-      else if (final === undefined && wasUnknown(made, entry) && this.#takeCounted(made.device)) count(coverage[STAYS], UNKNOWN);
+      else if (this.#wasMissed(made, entry, final, commits) && this.#wasTooOld(made, entry) && this.#takeCounted(made.device)) count(coverage[STAYS], COUNTED);
+      else if (this.#wasMissed(made, entry, final, commits) && wasUnknown(made, entry) && this.#takeCounted(made.device)) count(coverage[STAYS], UNKNOWN);
       else throw new Violation(STAYS, `${made.name} in ${space} at ${made.device} was ${this.#wholeResultOf(entry)}, and is ${this.#wholeResultOf(final)}`);
     }
     for (const { earlier, later, row, ofEarlier, ofLater } of this.#overwrites(space, commits)) {
@@ -247,6 +253,21 @@ export class ShownChecks {
   /** Without a recovery, only a file or a peer can bring a lost update back. */
   #isBeyondComparison(confirmed: CommitEntry, final: CommitEntry | undefined): boolean {
     return isBeyondComparison(confirmed, final) || (!this.#hasRecovered && final !== undefined && hasApplied(final));
+  }
+
+  /**
+   * A device counts the IDs that a new history lacks when it first gets its rows. A file or a peer
+   * may still bring such an update back, either afterwards or under another ID.
+   */
+  #wasMissed(
+    { device }: Made, confirmed: CommitEntry, final: CommitEntry | undefined,
+    commits: readonly CommitEntry[],
+  ): boolean {
+    if (final === undefined) return true;
+    if (commits.includes(confirmed)) return false;
+    const enteredAt = this.#enteredAt.get(commits)?.get(device) ?? Infinity;
+    const key = updateKey(confirmed.id);
+    return !commits.slice(0, enteredAt).some(({ id }) => updateKey(id) === key);
   }
 
   /** A device gives up its oldest commits first, so it may lack none after one that it keeps. */
