@@ -46,6 +46,11 @@ export class Participant {
   /** For each space, the transaction that gets it in this way next. */
   readonly #next = new Map<SpaceId, Said<'read'>>();
   /**
+   * The reads that have got a space in this way, and until when their homes may repeat them. A home
+   * that hears no answers, such as a replaced leader, must not get the space again each time.
+   */
+  readonly #granted = new Map<string, number>();
+  /**
    * Committed transactions whose holds end with an entry of the log that is not chosen yet, by
    * space and transaction.
    */
@@ -80,7 +85,7 @@ export class Participant {
   read(message: Said<'read'>, now: number): void {
     const { transaction, space, app, wants, isFirm } = message;
     if (app !== this.#around.app) return this.#refuse(transaction, space, 'app-differs');
-    if (isFirm && !this.#keepFirm(space, keyOf(transaction), now)) {
+    if (isFirm && !this.#keepFirm(message, now)) {
       // If others wait, too, their homes ask again.
       if (!this.#next.has(space)) this.#next.set(space, message);
       return;
@@ -90,12 +95,17 @@ export class Participant {
     this.#around.send(transaction.home, { kind: 'rows', transaction, space, ...found });
   }
 
-  /** Returns false if another transaction holds the space. */
-  #keepFirm(space: SpaceId, key: string, now: number): boolean {
+  /** Returns false if the read must wait, because another transaction holds the space. */
+  #keepFirm({ transaction, space, wants }: Said<'read'>, now: number): boolean {
+    const { firmMs, giveUpMs } = this.#around.limits;
+    const key = keyOf(transaction);
+    const question = JSON.stringify([space, key, wants]);
+    if (this.#granted.has(question)) return true;
     if (!this.#held.isFreeFor(space, key)) return false;
     if (this.#holds.has(space)) return true;
     this.#held.hold(space, key);
-    this.#firm.set(space, { key, untilMs: now + this.#around.limits.firmMs });
+    this.#firm.set(space, { key, untilMs: now + firmMs });
+    this.#granted.set(question, now + giveUpMs);
     return true;
   }
 
@@ -211,6 +221,10 @@ export class Participant {
     }
     for (const [space, { key, untilMs }] of this.#firm) {
       if (now >= untilMs) this.#endFirm(space, key);
+    }
+    for (const [question, untilMs] of this.#granted) {
+      if (now < untilMs) break;
+      this.#granted.delete(question);
     }
     for (const [space, message] of this.#next) {
       if (!this.#held.isFreeFor(space, keyOf(message.transaction))) continue;

@@ -2,11 +2,13 @@ import { describe, expect, it } from 'vitest';
 import { formEffect } from '@oxbow/sdk/model';
 import type { ReplicaId, SpaceId } from '@oxbow/sdk/protocol';
 import { isAtLength, runs, seeds } from '../../../../test/chance.js';
+import { FORM } from './fetched-rows.js';
 import { transactionLimits } from './limits.js';
 import type { TransactionRecord } from './log-records.js';
 import type { CommitMessage } from './message.js';
 import { RandomGroups } from './testing/random-groups.js';
 import type { Counts } from './testing/random-groups.js';
+import { TestRows } from './testing/test-rows.js';
 import { TestWorld } from './testing/test-world.js';
 import { Transactions } from './transactions.js';
 import { Unsettled } from './unsettled.js';
@@ -146,6 +148,53 @@ it('a transaction gets its timestamp only after all earlier commits of its space
   isFull = false;
   transactions.tick(2);
   expect(records).toMatchObject([{ word: 'committed', parts: { other: 4 } }]);
+});
+
+describe('a space that executes nothing while a mutation runs elsewhere', () => {
+  const { firmMs, repeatMs, giveUpMs } = transactionLimits;
+
+  function participant() {
+    const space = 'other' as SpaceId;
+    const rows = new TestRows([space]);
+    const said: CommitMessage[] = [];
+    const unused = (): never => {
+      throw new Error('not needed here');
+    };
+    const transactions = new Transactions({
+      limits: transactionLimits, app: 1, send: (_to, message) => said.push(message),
+      rowsOf: () => rows.space(space).tables, random: unused, timestamp: unused, isToPropose: unused,
+      propose: unused, prove: unused, isOpen: unused, whyNot: unused, completed: unused,
+      nextCsn: unused, commitPart: unused,
+    }, '1', new Unsettled());
+    const update = { replica: 'r1' as ReplicaId, seq: 1 };
+    const transaction = { home: 'home' as SpaceId, update, attempt: 'former/4' };
+    const read = (key: string, now: number): void => {
+      const wants = [{ table: FORM.table, key }];
+      transactions.receive({ kind: 'read', transaction, space, app: 1, wants, isFirm: true }, now);
+    };
+    const isHeldAt = (now: number): boolean => {
+      transactions.tick(now);
+      return transactions.isHeld(space);
+    };
+    return { said, read, isHeldAt };
+  }
+
+  it('becomes free although a home that hears no answer repeats its question', () => {
+    const { said, read, isHeldAt } = participant();
+    for (let now = 0; now < giveUpMs; now += repeatMs) {
+      read('a', now);
+      expect(isHeldAt(now)).toBe(now < firmMs);
+      expect(said.splice(0)).toMatchObject([{ kind: 'rows' }]);
+    }
+  });
+
+  it('waits anew when the mutation asks for other rows', () => {
+    const { read, isHeldAt } = participant();
+    read('a', 0);
+    read('b', repeatMs);
+    expect(isHeldAt(firmMs)).toBe(true);
+    expect(isHeldAt(repeatMs + firmMs)).toBe(false);
+  });
 });
 
 function playedAll(count: number, lends: boolean): Counts {
