@@ -205,7 +205,7 @@ describe('an update whose predecessor is missing', () => {
 describe('updates whose records name each other in circles', () => {
   /** Imports an update into `home`. It follows updates that are named as `space/replica/seq`. */
   function importer(...spaces: string[]) {
-    const { server, ann } = scene(...spaces);
+    const { server, ann, allow } = scene(...spaces);
     const maker = scene('a').ann.open('a');
     maker.mutate('add', { id: 'c', by: 1 }, 2);
     const [model] = maker.tentative as [Update];
@@ -220,7 +220,7 @@ describe('updates whose records name each other in circles', () => {
       ann.open(space).receiveUpdates([{ ...model, id: { replica, seq }, lamport: ++lamport, rescued: true, order }]);
     };
     const pending = () => spaces.map((space) => ann.open(space).tentative.length);
-    return { server, ann, bring, pending };
+    return { server, ann, allow, bring, pending };
   }
 
   it('wait only once, however many circles there are', () => {
@@ -247,6 +247,32 @@ describe('updates whose records name each other in circles', () => {
     expect(pending()).toEqual([0, 1]);
     pass(server, [ann], 20);
     expect(pending()).toEqual([0, 0]);
+  });
+
+  it('are overtaken if all of them wait in forbidden spaces', () => {
+    const { server, ann, allow, bring, pending } = importer('a', 'b', 'home');
+    bring('a/phone/1', 'b/phone/2');
+    bring('b/phone/1', 'a/phone/1');
+    bring('b/phone/2');
+    bring('home/phone/1', 'a/phone/1');
+    allow('home');
+    ann.online();
+    pass(server, [ann], 8);
+    expect(pending()).toEqual([1, 2, 0]);
+  });
+
+  it('are overtaken only after the update of a permitted space that they follow', () => {
+    const { server, ann, allow, bring, pending } = importer('a', 'b', 'c', 'home');
+    bring('c/phone/1', 'lost/phone/1');
+    bring('a/phone/1', 'b/phone/1');
+    bring('b/phone/1', 'a/phone/1', 'c/phone/1');
+    bring('home/phone/1', 'a/phone/1');
+    allow('c', 'home', 'lost');
+    ann.online();
+    pass(server, [ann], 9);
+    expect(pending()).toEqual([1, 1, 1, 1]);
+    pass(server, [ann], 20);
+    expect(pending()).toEqual([1, 1, 0, 0]);
   });
 
   it('still wait for a predecessor that is not part of the circle', () => {

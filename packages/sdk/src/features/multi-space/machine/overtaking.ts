@@ -38,8 +38,9 @@ export class Overtaking {
   }
 
   /** True if a later update may be sent before this one. */
-  isDone({ home, entry }: Placed, later: Placed): boolean {
-    return this.#isPassed(entry, this.#usedBy(later)) && !this.#unsaved.has(home);
+  isDone({ entry }: Placed, later: Placed): boolean {
+    // The updates that this one follows may have got their marks in other spaces.
+    return this.#isPassed(entry, this.#usedBy(later)) && this.#unsaved.size === 0;
   }
 
   /** Logs must not change while a link sends, so this takes effect at the next end of a turn. */
@@ -98,49 +99,75 @@ export class Overtaking {
     return passedIn !== undefined && used.every((space) => passedIn.includes(space));
   }
 
-  /**
-   * Passes the update and the earlier ones of its replica, oldest first. Stops at one whose own
-   * predecessor waits, because the later update follows that one, too. Returns true if it has
-   * passed any.
-   */
-  #pass({ home, entry: last, later }: Planned): boolean {
-    const used = this.#usedBy(later);
-    const isWhole = used.includes(home);
-    const state = this.#machine.spaces.get(home)?.replica.insides.state;
-    const { replica } = last.update.id;
-    const entries: LogEntry[] = [];
-    for (let { seq } = last.update.id; ; seq--) {
-      const entry = state?.held({ replica, seq });
-      if (entry === undefined || this.#isPassed(entry, used)) break;
-      entries.push(entry);
-    }
-    const stop = entries.reverse().findIndex((entry) =>
-      !this.#lookups.predecessorsOf(entry).every((one) => this.#isOutOfTheWay(one, home, later)));
-    const passed = stop < 0 ? entries : entries.slice(0, stop);
-    for (const entry of passed) {
-      this.#passed.set(entry, [...new Set([...this.#passed.get(entry) ?? [], ...used])]);
-    }
-    const ids = passed
-      .filter((entry) => (isWhole || isOverSpaces(entry)) && !entry.update.order?.isOvertaken)
-      .map(({ update }) => update.id);
-    if (ids.length > 0) {
+  /** Passes the update and those before it as far as possible. True if it has passed any. */
+  #pass(planned: Planned): boolean {
+    const used = this.#usedBy(planned.later);
+    const passed = this.#passable(planned, used);
+    for (const [home, entries] of passed) {
+      for (const entry of entries) {
+        this.#passed.set(entry, [...new Set([...this.#passed.get(entry) ?? [], ...used])]);
+      }
+      const isWhole = used.includes(home);
+      const ids = entries
+        .filter((entry) => (isWhole || isOverSpaces(entry)) && !entry.update.order?.isOvertaken)
+        .map(({ update }) => update.id);
+      if (ids.length === 0) continue;
       if (!this.#marked.has(home)) this.#machine.report(overtaken(home));
       this.#marked.set(home, [...this.#marked.get(home) ?? [], ...ids]);
       this.#unsaved.add(home);
       this.mark(home, ids);
     }
-    return passed.length > 0;
+    return passed.size > 0;
   }
 
-  /** True if the predecessor is settled, passed or stuck. If it can be passed, that is planned. */
-  #isOutOfTheWay(one: Predecessor, home: SpaceId, later: Placed): boolean {
-    const entry = one.space === home ? undefined : this.#lookups.find(one);
-    if (entry?.isAwaited !== true || this.#isPassed(entry, this.#usedBy(later))) return true;
-    if (this.#lookups.isForbidden(one.space)) {
-      this.#planned.push({ home: one.space, entry, later });
-      return false;
+  /**
+   * The update and all that it follows in forbidden spaces, by their homes. It leaves out those
+   * that follow an update which can still be sent, because the later update follows that one, too.
+   * They are found together, since imported updates with new ids can follow each other in a circle.
+   */
+  #passable(planned: Planned, used: readonly SpaceId[]): Map<SpaceId, LogEntry[]> {
+    const { later } = planned;
+    const homes = new Map<LogEntry, SpaceId>();
+    const followers = new Map<LogEntry, LogEntry[]>();
+    const waiting = new Set<LogEntry>();
+    const first = this.#held(planned.home, planned.entry.update.id);
+    if (first !== undefined && !this.#isPassed(first, used)) homes.set(first, planned.home);
+    for (const [entry, home] of homes) {
+      for (const before of this.#rightBefore({ home, entry })) {
+        if (this.#isPassed(before.entry, used)) continue;
+        if (before.home === home || this.#lookups.isForbidden(before.home)) {
+          homes.set(before.entry, before.home);
+          followers.set(before.entry, [...followers.get(before.entry) ?? [], entry]);
+        } else if (!this.#lookups.isStuckBehind(before, later)) waiting.add(entry);
+      }
     }
-    return this.#lookups.isStuckBehind({ home: one.space, entry }, later);
+    for (const entry of waiting) {
+      for (const follower of followers.get(entry) ?? []) waiting.add(follower);
+    }
+    const passable = new Map<SpaceId, LogEntry[]>();
+    for (const [entry, home] of [...homes].reverse()) {
+      if (waiting.has(entry)) continue;
+      const entries = passable.get(home) ?? [];
+      entries.push(entry);
+      passable.set(home, entries);
+    }
+    return passable;
+  }
+
+  /** The previous update of its replica, and its predecessors that wait in other homes. */
+  #rightBefore({ home, entry }: Placed): Placed[] {
+    const { replica, seq } = entry.update.id;
+    const previous = this.#held(home, { replica, seq: seq - 1 });
+    const found = previous === undefined ? [] : [{ home, entry: previous }];
+    for (const one of this.#lookups.predecessorsOf(entry)) {
+      const held = one.space === home ? undefined : this.#lookups.find(one);
+      if (held?.isAwaited === true) found.push({ home: one.space, entry: held });
+    }
+    return found;
+  }
+
+  #held(home: SpaceId, id: UpdateId): LogEntry | undefined {
+    return this.#machine.spaces.get(home)?.replica.insides.state.held(id);
   }
 }
 
