@@ -1,6 +1,6 @@
 /** Two tabs retry one conflict before either has heard of the other's retry. */
 import 'fake-indexeddb/auto';
-import { defineApp, defineClient, indexedDb, mutation, reject, table, type Space } from '@oxbow/sdk';
+import { defineApp, defineClient, indexedDb, mutation, reject, table, type Receipt, type Space } from '@oxbow/sdk';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { WebSocket } from 'ws';
 import { z } from 'zod';
@@ -23,7 +23,9 @@ const app = defineApp({
       ifNeededIsRefused: 'reject',
       check: (tx, count) => countIn(tx) >= count || reject('too-few'),
       apply: (tx, count) => tx.shelf.update('nails', { count: countIn(tx) - count }),
+      inverse: (count) => ({ name: 'putBack', args: count }),
     }),
+    putBack: mutation({ args: z.int(), apply: (tx, count) => tx.shelf.update('nails', { count: countIn(tx) + count }) }),
     takeSome: mutation({
       args: z.int(),
       check: (tx, count) => countIn(tx) >= count,
@@ -35,7 +37,16 @@ const app = defineApp({
 });
 
 let stores = 0;
-const retryIn = (stock: Space<typeof app>) => (stock.conflicts[0] ?? expect.unreachable()).retry();
+const retryIn = (stock: Space<typeof app>) => retryWith(stock, undefined);
+const APPLIED = { kind: 'applied' };
+const ALREADY_RETRIED = { kind: 'rejected', code: 'already-retried' };
+
+function retryWith(stock: Space<typeof app>, count: number | undefined) {
+  const conflict = stock.conflicts[0] ?? expect.unreachable();
+  return conflict.retry(count);
+}
+
+const outcomesOf = (receipts: readonly Receipt[]) => Promise.all(receipts.map((receipt) => receipt.until('committed')));
 
 /** Ben has two tabs, which both list his attempt to take three nails from an empty shelf. */
 async function start(name: 'take' | 'takeSome' = 'take') {
@@ -61,7 +72,19 @@ async function start(name: 'take' | 'takeSome' = 'take') {
   const fill = (count: number) => ann.mutate.fill(count).until('committed');
   const left = () => ann.read((tx) => tx.shelf.get('nails')?.count);
   const retryInBoth = () => Promise.all(tabs.map(retryIn).map((receipt) => receipt.until('committed')));
-  return { stage, tabs, fill, left, mustList, retryInBoth };
+
+  /** Leaves ten nails on the shelf, and one conflict of this kind in both tabs. */
+  async function prepare(kind: string) {
+    await fill(10);
+    for (const tab of tabs) await expect.poll(() => tab.read(countIn), PATIENT).toBe(10);
+    if (kind === 'rejected') return;
+    const backup = await stage.backUp();
+    tabs[0].conflicts[0]?.dismiss();
+    await tabs[0].mutate.take(3).until('committed');
+    await stage.restore(backup);
+    for (const tab of tabs) await expect.poll(() => tab.conflicts, PATIENT).toMatchObject([{ outcome: { kind } }]);
+  }
+  return { stage, tabs, fill, left, mustList, prepare, retryInBoth };
 }
 
 describe('a conflict that two tabs retry at once', () => {
@@ -111,18 +134,29 @@ describe('a conflict that two tabs retry at once', () => {
     await stage.restore(backup);
     for (const tab of tabs) await expect.poll(() => tab.conflicts, PATIENT).toMatchObject([{ outcome: { kind: 'rolled-back' } }]);
     expect(await retryInBoth()).toMatchObject([{ code: 'too-few' }, { code: 'too-few' }]);
-    await mustList(2);
+    await mustList(1);
     await fill(10);
-    await Promise.all(tabs[0].conflicts.map((conflict) => conflict.retry().until('committed')));
+    await retryInBoth();
     expect(await left()).toBe(7);
   });
+});
 
-  test('makes two changes if one tab passes other arguments', async () => {
-    const { tabs: [first, second], fill, left } = await start();
-    await fill(10);
-    const [conflict] = second.conflicts;
-    if (conflict?.name !== 'take') return expect.unreachable();
-    await Promise.all([retryIn(first), conflict.retry(1)].map((receipt) => receipt.until('committed')));
-    expect(await left()).toBe(6);
+describe.each(['rejected', 'rolled-back'])('a %s conflict', (kind) => {
+  test.each([[undefined, 3, 7], [1, 1, 9]])('takes effect once if two tabs retry it with %s and %s', async (one, other, rest) => {
+    const { tabs: [first, second], left, mustList, prepare } = await start();
+    await prepare(kind);
+    expect(await outcomesOf([retryWith(first, one), retryWith(second, other)])).toEqual([APPLIED, APPLIED]);
+    expect(await left()).toBe(rest);
+    await mustList(0);
+  });
+
+  test.each([[undefined, 1, 7], [1, undefined, 9], [1, 2, 9]])('lists the second of two retries with %s and %s, which the user can still send', async (one, other, rest) => {
+    const { tabs: [first, second], left, mustList, prepare } = await start();
+    await prepare(kind);
+    expect(await outcomesOf([retryWith(first, one), retryWith(second, other)])).toEqual([APPLIED, ALREADY_RETRIED]);
+    expect(await left()).toBe(rest);
+    await mustList(1);
+    expect(await outcomesOf([first, second].map(retryIn))).toEqual([APPLIED, APPLIED]);
+    expect(await left()).toBe(rest - (other ?? 3));
   });
 });

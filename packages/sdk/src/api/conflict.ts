@@ -149,7 +149,7 @@ export class Conflict<N extends string = string, Args = Value> {
   /**
    * Calls the mutation again, with new arguments or the same ones, and removes the conflict from
    * the list. After `undo-outdated`, it undoes the original update again, with its real inverse.
-   * If several tabs retry a conflict with the same arguments, the server applies only one call.
+   * If several tabs retry a conflict, the server applies only one call.
    *
    * Errors: `conflict-unknown` if it is no longer in the list, and those of `mutate` and `undo`.
    */

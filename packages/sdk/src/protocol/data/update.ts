@@ -141,10 +141,11 @@ export interface Needs {
    */
   readonly undoneAs?: Outcome | undefined;
   /**
-   * The ID and the time of the conflict that this update retries with the same arguments. Two tabs
-   * can do that without knowing of each other, so the server lets only one retry take effect.
+   * The ID and the time of the conflict that this update retries. Two tabs can do that without
+   * knowing of each other, so the server lets only one retry take effect. `argsHash` is set if the
+   * user has changed the arguments.
    */
-  readonly retries?: (UpdateId & { readonly at: number }) | undefined;
+  readonly retries?: (UpdateId & { readonly at: number; readonly argsHash?: number }) | undefined;
 }
 
 /**

@@ -409,7 +409,11 @@ function readNeeds(value: unknown, path: string): Needs {
     if (room < 0) throw new BadField(path, explain('names too many updates'));
     seqs[replicaId(replica, path)] = of;
   }
-  if (retries !== undefined) return { policy, seqs, retries: readSeen(retries) };
+  if (retries !== undefined) {
+    const { argsHash } = fieldsOf(retries, path);
+    const changed = argsHash !== undefined && { argsHash: integer(argsHash, path) };
+    return { policy, seqs, retries: { ...readSeen(retries), ...changed } };
+  }
   if (undoes === undefined) return { policy, seqs };
   const needs: Needs = { policy, seqs, undoes: readId(undoes, path) };
   if (undoneAs === undefined) return needs;

@@ -154,3 +154,14 @@ export function conflictRecord(
     ...(changed === 'result' && { attempt: [] }),
   };
 }
+
+/**
+ * What a retry of this conflict names, so that the server lets only one take effect. All retries
+ * name the first conflict, until the user has been told that one of them has run.
+ */
+export function requestOf(record: ConflictRecord): NonNullable<Needs['retries']> {
+  const { id, firstId = id, askedAt: at, outcome, changed, retries } = record;
+  const hasRun = outcome.kind === 'rejected' ? outcome.code === 'already-retried'
+    : changed ?? (outcome.kind === 'merged' || outcome.kind === 'alternative');
+  return hasRun ? { ...id, at } : retries ?? { ...firstId, at };
+}

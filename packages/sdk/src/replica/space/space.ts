@@ -9,6 +9,7 @@
 import { freezeResult } from '../../model/values/freeze.js';
 import { sameValue, TRANSACT } from '../../model/index.js';
 import type { AppDefinition, Observed, Reader, ReadTx, Tables } from '../../model/index.js';
+import { hashOfRow } from '../../model/rows/failed-rows.js';
 import { isOutdatedUndo } from '../../model/run/needs.js';
 import {
   droppedHistory, isDroppedHistory, isForeign, OxbowError, realHistory, updateKey,
@@ -23,7 +24,7 @@ import type {
 import { allBuiltOn, type Undone } from './built-on.js';
 import { PromisedPages, sortArrived } from './base-snapshot.js';
 import type { IdentityLoss, SpaceHead, SpaceOwner } from '../disk/changes.js';
-import type { ConflictRecord } from '../outcomes/conflict.js';
+import { requestOf, type ConflictRecord } from '../outcomes/conflict.js';
 import { newListeners } from '../primitives/listeners.js';
 import { lastCommitsOf } from './last-commits.js';
 import { LiveQueries, type LiveQuery, type View } from './live.js';
@@ -332,16 +333,13 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     }
     const { name, undoes, askedAt, outcome } = record;
     if (undoes && isSame && isOutdatedUndo(outcome)) return this.undo(undoes, now);
-    const formerly = args === undefined ? record.firstId : undefined;
+    const formerly = isSame ? record.firstId : undefined;
     const at = formerly === undefined ? now : askedAt;
-    // The server recognizes a second retry by `formerly`, `undoes` or `retries`. Until a retry has
-    // taken effect, all further ones name the first conflict.
-    const hasRun = outcome.kind === 'merged' || outcome.kind === 'alternative';
-    const retried = (hasRun ? undefined : record.retries)
-      ?? (formerly ? undefined : { ...id, at: askedAt });
+    // The server recognizes a second retry by `formerly`, `undoes` or `retries`.
+    const retries = { ...requestOf(record), ...(!isSame && { argsHash: hashOfRow({ again }) }) };
     const receipt = this.mutate(name, again, at, {
       formerly, lostAt: record.at, undoes: undoes && { id: undoes },
-      retries: isSame && !undoes ? retried : undefined,
+      retries: undoes ? undefined : retries,
     });
     this.accept(id);
     return receipt;

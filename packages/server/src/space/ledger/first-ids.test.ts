@@ -86,8 +86,9 @@ test('the rows stay bounded, and an update whose row is gone is left to its auth
 }, 120_000);
 
 describe('the retry of a conflict', () => {
-  const retryOf = (at: number): Partial<Update> =>
-    ({ needs: { policy: 'reject', seqs: {}, retries: { replica: replicaOf('laptop'), seq: 1, at } } });
+  const ALREADY_RETRIED = { kind: 'rejected', code: 'already-retried' };
+  const retryOf = (at: number, changed?: { argsHash: number }): Partial<Update> =>
+    ({ needs: { policy: 'reject', seqs: {}, retries: { replica: replicaOf('laptop'), seq: 1, at, ...changed } } });
 
   test.each([
     ['after a restart', (server: TestServer) => server.restarted()],
@@ -97,6 +98,7 @@ describe('the retry of a conflict', () => {
     expect(send(before, 'tab', [retryOf(5)])).toEqual([APPLIED, true]);
     const server = later(before);
     expect(send(server, 'a', [retryOf(5)])).toEqual([APPLIED, false]);
+    expect(send(server, 'd', [retryOf(5, { argsHash: 1 })])).toEqual([ALREADY_RETRIED, false]);
     expect(send(server, 'b', [retryOf(6)])).toEqual([APPLIED, true]);
     expect(send(server, 'c', [retryOf(5)], 'bob')).toEqual([APPLIED, true]);
   });

@@ -11,26 +11,21 @@
  * Two tabs can undo one update without knowing of each other, which also makes two copies of one
  * request. So an undo gets such a row too, under an id that is derived from the undone update.
  * A tab never repeats its own undo, so only the deleted rows of other tabs put its undos in doubt.
- * The retry of a conflict is treated like an undo, and both are called follow-ups here.
+ * The retry of a conflict is treated like an undo (follow-ups.ts).
  */
 import { keyText, OUTCOME_TABLE, outcomeEffect, outcomeIn, type Tables } from '@oxbow/sdk/model';
 import { checksum, isOfKey } from '@oxbow/sdk/protocol';
 import type {
-  CommitEntry, Effect, KeyText, Needs, Outcome, ReplicaId, Row, Update, UpdateId,
+  CommitEntry, Effect, KeyText, Outcome, ReplicaId, Row, Update, UpdateId,
 } from '@oxbow/sdk/protocol';
+import {
+  identitiesOf, UNDO_PREFIX, verdictsOf, type Identity, type Verdict,
+} from './follow-ups.js';
 
 /** Beyond either limit, an update that may be a repeat is rejected with `maybe-applied`. */
 export const FIRST_IDS_MAX = 10_000;
 /** Undos are far more common than new ids, and nearly all second copies arrive at once. */
 export const UNDOS_MAX = 1_000;
-const UNDO_PREFIX = 'undo of ';
-/** It begins like an undo, so that older versions put its row in the same list. */
-const RETRY_PREFIX = `${UNDO_PREFIX}the conflict of `;
-
-/** What all copies of one request have in common, apart from their user. */
-export interface Identity extends Pick<Update, 'at' | 'name'> {
-  readonly first: UpdateId;
-}
 
 /** What a row says about its update, apart from the outcome. */
 type Remembered = {
@@ -75,9 +70,11 @@ export class FirstIds {
   /** The result of the same update, if it was committed under another id long ago. */
   outcomeOf(update: Update, user: string | null): Outcome | undefined {
     const { id, formerly: first = id, at, name, needs } = update;
-    const followUp = followUpOf(needs);
-    return this.#storedOutcome({ first, at, name }, user)
-      ?? (followUp && this.#storedOutcome(followUp, user));
+    for (const identity of [{ first, at, name }, ...identitiesOf(needs)]) {
+      const outcome = this.#storedOutcome(identity, user);
+      if (outcome !== undefined) return outcome;
+    }
+    return undefined;
   }
 
   #storedOutcome(identity: Identity, user: string | null): Outcome | undefined {
@@ -91,7 +88,7 @@ export class FirstIds {
   mayHaveForgotten(update: Update, user: string | null): boolean {
     const { id, formerly: first = id, at, name, needs, context } = update;
     if (this.#summaryAbout({ first, at, name }, user) !== undefined) return true;
-    const followUp = followUpOf(needs);
+    const [followUp] = identitiesOf(needs);
     const undos = followUp && this.#summaryAbout(followUp, user);
     // An author who has seen the result of the other undos really wants this one.
     return undos !== undefined && context.csn < lastOfOthers(undos, tabOf(id, first));
@@ -107,10 +104,10 @@ export class FirstIds {
 
   /** Call this for each commit. It does no harm to pass one again. */
   note(entry: CommitEntry): void {
-    for (const identity of identitiesOf(entry)) this.#remember(identity, entry);
+    for (const verdict of rowsFor(entry)) this.#remember(verdict, entry);
   }
 
-  #remember(identity: Identity, { id, csn, user, outcome, body }: CommitEntry): void {
+  #remember({ identity, outcome }: Verdict, { id, csn, user, body }: CommitEntry): void {
     const { first, at: madeAt } = identity;
     // The row outlasts an erased history, so it leaves out the details of a rejection.
     const told = outcome.kind === 'rejected' ? { kind: outcome.kind, code: outcome.code } : outcome;
@@ -170,7 +167,7 @@ export class FirstIds {
 /** True if these rows recognize another copy of the update, or if the ledger does that. */
 export function hasFirstIdIn(rows: Pick<Tables, 'row'>, entry: CommitEntry): boolean {
   const { user } = entry;
-  return identitiesOf(entry).every((identity) => {
+  return rowsFor(entry).every(({ identity }) => {
     if (outcomeIn(rows, rowIdOf(identity, user)) !== undefined) return true;
     // reason: `#forget` writes these fields.
     const summary = rows.row(OUTCOME_TABLE, summaryKey(identity.first.replica, user)) as Summary;
@@ -178,26 +175,13 @@ export function hasFirstIdIn(rows: Pick<Tables, 'row'>, entry: CommitEntry): boo
   });
 }
 
-/** One for each row that the commit needs. After a rejected follow-up, the user may try again. */
-function identitiesOf({ body, outcome }: CommitEntry): Identity[] {
-  const identities: Identity[] = [];
-  if (body === undefined) return identities;
-  const { formerly, at, name, needs } = body;
-  if (formerly !== undefined) identities.push({ first: formerly, at, name });
-  const followUp = followUpOf(needs);
-  if (followUp !== undefined && outcome.kind !== 'rejected') identities.push(followUp);
-  return identities;
+/** One for each row that the commit needs. */
+function rowsFor(entry: CommitEntry): Verdict[] {
+  const { body, outcome } = entry;
+  if (body?.formerly === undefined) return verdictsOf(entry);
+  const identity = { first: body.formerly, at: body.at, name: body.name };
+  return [{ identity, outcome }, ...verdictsOf(entry)];
 }
-
-/** Two follow-ups of one update may differ in their time and their mutation, so neither counts. */
-export function followUpOf(needs: Needs | undefined): Identity | undefined {
-  if (needs?.undoes) return identityUnder(UNDO_PREFIX, needs.undoes, 0);
-  return needs?.retries && identityUnder(RETRY_PREFIX, needs.retries, needs.retries.at);
-}
-
-const identityUnder = (prefix: string, { replica, seq }: UpdateId, at: number): Identity =>
-  // reason: the id is only used to make a key. No replica has a space in its id.
-  ({ first: { replica: `${prefix}${replica}` as ReplicaId, seq }, at, name: '' });
 
 /** Both ids count, because a reissue gives several tabs one id, and copies share a first id. */
 const tabOf = (id: UpdateId, first = id): string => checksum(`${id.replica} ${first.replica}`);

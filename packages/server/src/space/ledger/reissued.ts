@@ -10,7 +10,7 @@
  */
 import { decodeEntry, encodeEntry, updateKey } from '@oxbow/sdk/protocol';
 import type { CommitEntry, Outcome, ReplicaId, Update, UpdateId } from '@oxbow/sdk/protocol';
-import { followUpOf, type Identity } from './first-ids.js';
+import { identitiesOf, verdictsOf, type Identity } from './follow-ups.js';
 
 /** How many updates are remembered. Older ones are left to first-ids.ts. */
 const SETTLED_MAX = 10_000;
@@ -61,16 +61,17 @@ export class Reissued {
   }
 
   note(entry: CommitEntry): void {
-    const { id, outcome, body } = entry;
+    const { id, body } = entry;
     if (body === undefined) return;
-    const { formerly, rescued, needs } = body;
+    const { formerly, rescued } = body;
     // An update that was imported from a file is listed, too. Its author may have sent it again
     // under a new id.
     const first = formerly ?? (rescued === true ? id : undefined);
     if (first !== undefined) this.#settled.put(updateKey(first), entry);
     else this.#originals?.put(updateKey(id), entry);
-    const followUp = outcome.kind === 'rejected' ? undefined : followUpOf(needs);
-    if (followUp !== undefined) this.#settled.put(followUpKey(followUp), entry);
+    for (const { identity, outcome } of verdictsOf(entry)) {
+      this.#settled.put(followUpKey(identity), entry, outcome);
+    }
   }
 
   /**
@@ -114,9 +115,8 @@ export class Reissued {
     const settled = this.#settled.of(updateKey(formerly ?? id)).find(isSame)
       ?? (formerly && this.#originalsOf(formerly).find(isSame));
     if (settled !== undefined) return told(settled);
-    const followUp = followUpOf(needs);
-    const earlier = followUp && this.#settled.of(followUpKey(followUp));
-    const first = earlier?.find((one) => one.user === user);
+    const earlier = identitiesOf(needs).flatMap((one) => this.#settled.of(followUpKey(one)));
+    const first = earlier.find((one) => one.user === user);
     return first && told(first);
   }
 
@@ -145,15 +145,15 @@ class SettledById {
     return this.#byKey.get(key) ?? [];
   }
 
-  put(key: string, entry: CommitEntry): void {
-    this.#byKey.set(key, [...this.of(key), settledBy(entry)].slice(-RIVALS_MAX));
+  put(key: string, entry: CommitEntry, outcome = entry.outcome): void {
+    this.#byKey.set(key, [...this.of(key), settledBy(entry, outcome)].slice(-RIVALS_MAX));
     if (this.#byKey.size <= SETTLED_MAX) return;
     const [oldest] = this.#byKey.keys();
     if (oldest !== undefined) this.#byKey.delete(oldest);
   }
 }
 
-function settledBy({ csn, at, id, lamport, user, outcome, body }: CommitEntry): Settled {
+function settledBy({ csn, at, id, lamport, user, body }: CommitEntry, outcome: Outcome): Settled {
   const settled = { id, user, name: body?.name, at: body?.at, outcome };
   if (outcome.kind !== 'rejected' || outcome.detail === undefined) return settled;
   const text = encodeEntry({ csn, at, id, lamport, user, outcome, effects: [] });
@@ -164,4 +164,4 @@ function settledBy({ csn, at, id, lamport, user, outcome, body }: CommitEntry): 
 const told = ({ outcome }: Settled): Outcome =>
   typeof outcome === 'string' ? decodeEntry(outcome).outcome : outcome;
 
-const followUpKey = ({ first, at }: Identity): string => `${updateKey(first)} ${at}`;
+const followUpKey = ({ first, at, name }: Identity): string => `${updateKey(first)} ${at} ${name}`;

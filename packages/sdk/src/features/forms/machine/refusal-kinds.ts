@@ -23,7 +23,7 @@ export type RefusalKind =
   | 'pending' | 'waiting' | 'unsendable';
 
 /** After these, sending the change again would be pointless or would overwrite good data. */
-const FINAL_CODES = ['app-outdated', 'space-deleted', 'too-late'];
+const FINAL_CODES = ['already-retried', 'app-outdated', 'space-deleted', 'too-late'];
 
 interface Decided {
   readonly outcome: FinalOutcome;

@@ -1,0 +1,49 @@
+/**
+ * Two tabs can undo one update, or retry one conflict, without knowing of each other. Undos and
+ * retries are called follow-ups here. Each has an identity that is derived from the update which it
+ * follows up, and its commit decides the outcome of all later ones with that identity. reissued.ts
+ * and first-ids.ts remember these outcomes.
+ */
+import type { CommitEntry, Needs, Outcome, ReplicaId, Update, UpdateId } from '@oxbow/sdk/protocol';
+
+export const UNDO_PREFIX = 'undo of ';
+/** It begins like an undo, so that older versions put its row in the same list. */
+const RETRY_PREFIX = `${UNDO_PREFIX}the conflict of `;
+const ALREADY_RETRIED: Outcome = { kind: 'rejected', code: 'already-retried' };
+
+/** What all copies of one request have in common, apart from their user. */
+export interface Identity extends Pick<Update, 'at' | 'name'> {
+  readonly first: UpdateId;
+}
+
+/** A later update with this identity gets this outcome, and is not run. */
+export interface Verdict {
+  readonly identity: Identity;
+  readonly outcome: Outcome;
+}
+
+/** The identities under which a follow-up looks for a verdict. The first match counts. */
+export function identitiesOf(needs: Needs | undefined): readonly Identity[] {
+  if (needs?.undoes) return [undoOf(needs.undoes)];
+  if (needs?.retries === undefined) return [];
+  const anyRetry = identityUnder(RETRY_PREFIX, needs.retries, needs.retries.at);
+  return [{ ...anyRetry, name: `arguments ${needs.retries.argsHash ?? 'unchanged'}` }, anyRetry];
+}
+
+/** What a commit decides for later follow-ups. After a rejected one, the user may try again. */
+export function verdictsOf({ body, outcome }: CommitEntry): Verdict[] {
+  const [same, anyRetry] = identitiesOf(body?.needs);
+  if (same === undefined || outcome.kind === 'rejected') return [];
+  const verdicts: Verdict[] = [{ identity: same, outcome }];
+  if (anyRetry === undefined) return verdicts;
+  // A retry with other arguments must not hear that they were applied.
+  verdicts.push({ identity: anyRetry, outcome: ALREADY_RETRIED });
+  return verdicts;
+}
+
+/** Two undos of one update may differ in their time and their mutation, so neither counts. */
+const undoOf = (undone: UpdateId): Identity => identityUnder(UNDO_PREFIX, undone, 0);
+
+const identityUnder = (prefix: string, { replica, seq }: UpdateId, at: number): Identity =>
+  // reason: the id is only used to make a key. No replica has a space in its id.
+  ({ first: { replica: `${prefix}${replica}` as ReplicaId, seq }, at, name: '' });
