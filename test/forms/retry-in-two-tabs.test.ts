@@ -159,4 +159,13 @@ describe.each(['rejected', 'rolled-back'])('a %s conflict', (kind) => {
     expect(await outcomesOf([first, second].map(retryIn))).toEqual([APPLIED, APPLIED]);
     expect(await left()).toBe(rest - (other ?? 3));
   });
+
+  test('is undone once if two tabs each undo their own pending retry', async () => {
+    const { tabs, left, prepare } = await start();
+    await prepare(kind);
+    const undos = tabs.map((tab) => retryIn(tab).undo());
+    const outcomes = await outcomesOf(undos);
+    expect(await left()).toBe(10);
+    expect(outcomes).toEqual([APPLIED, ALREADY_RETRIED]);
+  });
 });

@@ -5,6 +5,7 @@
  * and first-ids.ts remember these outcomes.
  */
 import type { CommitEntry, Needs, Outcome, ReplicaId, Update, UpdateId } from '@oxbow/sdk/protocol';
+import { TRANSACTED_TABLE } from '@oxbow/sdk/several-spaces';
 
 export const UNDO_PREFIX = 'undo of ';
 /** It begins like an undo, so that older versions put its row in the same list. */
@@ -31,13 +32,16 @@ export function identitiesOf(needs: Needs | undefined): readonly Identity[] {
 }
 
 /** What a commit decides for later follow-ups. After a rejected one, the user may try again. */
-export function verdictsOf({ body, outcome }: CommitEntry): Verdict[] {
+export function verdictsOf({ id, body, outcome, effects, parts }: CommitEntry): Verdict[] {
   const [same, anyRetry] = identitiesOf(body?.needs);
   if (same === undefined || outcome.kind === 'rejected') return [];
   const verdicts: Verdict[] = [{ identity: same, outcome }];
   if (anyRetry === undefined) return verdicts;
   // A retry with other arguments must not hear that they were applied.
   verdicts.push({ identity: anyRetry, outcome: ALREADY_RETRIED });
+  // Its author may have undone a retry before learning that it only repeats another one.
+  const isEmpty = parts === undefined && effects.every(({ table }) => table === TRANSACTED_TABLE);
+  if (isEmpty) verdicts.push({ identity: undoOf(id), outcome: ALREADY_RETRIED });
   return verdicts;
 }
 
