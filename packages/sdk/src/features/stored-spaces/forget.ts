@@ -51,6 +51,8 @@ export function forget<A extends AppDefinition>(
     if (host.isAskedElsewhere?.(space) === true) return end(failed(spaceOpen(space)));
     // A peer's message is being checked, or the leader tab has yet to hear of an acknowledgement.
     if (open.hasWork || machine.isNeeded(open)) return;
+    // The tab that would send the updates of these receipts again may be gone.
+    open.replica.insides.settler.parted.clear();
     machine.release(open, host.now);
     if (host.isLeaderTab) machine.dropRows(open, () => end(succeeded(undefined)));
     // The end of the turn closes the space here, and tells the leader tab.

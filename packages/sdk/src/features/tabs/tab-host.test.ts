@@ -10,7 +10,7 @@ import { lockName, type TabDriver } from './tab-driver.js';
 import { ReplicaHealth } from '../../api/health.js';
 import { promised } from '../../host/promised.js';
 import { OxbowError, type SpaceId } from '../../protocol/index.js';
-import { closeTimeoutMs, spacesOpenMax } from '../../protocol/data/limits.js';
+import { closeTimeoutMs, lingerMs, spacesOpenMax } from '../../protocol/data/limits.js';
 import { writeBundle } from '../../protocol/exchange/bundle.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
 import { OneSpace } from '../../replica/testing/one-space.js';
@@ -18,6 +18,8 @@ import { shelfApp as app } from '../../replica/testing/shelf-app.js';
 import { whenCurrent } from '../../replica/links/reads.js';
 import { takeUnsynced, unsyncedIn } from '../export/rescued-space.js';
 import { importBundle } from '../export/space-bundles.js';
+import { forget } from '../stored-spaces/forget.js';
+import { tendStoredSpaces } from '../stored-spaces/stored-spaces.js';
 import { ManualClock, seededEntropy } from '../../host/testing/manual-clock.js';
 import { TestServer } from '../../host/testing/test-server.js';
 import { items, put, type App } from '../../host/testing/world.js';
@@ -704,6 +706,52 @@ describe('tabs of one profile', () => {
     for (const write of held.splice(0)) write();
     await pass(2_000);
     expect([receipt.stage, told.slice(-1)]).toEqual(['saved', [undefined]]);
+  });
+
+  /** The app has the receipt of a frozen tab's update, which a closed space has failed to save. */
+  async function withPartedReceipt() {
+    let isMended = false;
+    const { server, start, settle, pass } = profile({ storage: memoryWith((store) => {
+      const write = store.write.bind(store);
+      store.write = (...asked) => {
+        if (isMended || !JSON.stringify(asked[0]).includes('bump')) write(...asked);
+        else asked[1](failed(new OxbowError('store-failed', 'The disk is broken.')));
+      };
+    }) });
+    const first = await start();
+    const second = await start();
+    const author = await start();
+    const space = await first.open();
+    const authors = await author.open();
+    server.stop();
+    authors.mutate('bump', { id: 'n' }, 1);
+    await settle();
+    author.clock.freeze();
+    const receipt = space.pending()[0]?.receipt;
+    first.host.closeSpace(ROOM);
+    for (let ms = 0; ms < 30_000 && first.host.isLeaderTab; ms += 250) await pass(250);
+    await pass(lingerMs);
+    expect([second.host.isLeaderTab, space.pending(), receipt?.stage]).toEqual([true, [], 'local']);
+    isMended = true;
+    server.isDown = false;
+    return { first, second, author, receipt, pass };
+  }
+
+  test('learn the outcome of an update that another tab sends again, even in a closed space', async () => {
+    const { first, author, receipt, pass } = await withPartedReceipt();
+    author.clock.thaw();
+    await pass(30_000);
+    expect([receipt?.stage, first.host.machine.spaceIds]).toEqual(['committed', []]);
+  });
+
+  test('can forget a space although a tab that has crashed never sends its update again', async () => {
+    const { first, second, author, pass } = await withPartedReceipt();
+    tendStoredSpaces(second.host);
+    await author.crash();
+    const results: unknown[] = [];
+    forget(first.host, ROOM, (result) => results.push(result));
+    await pass(35_000);
+    expect(results).toEqual([succeeded(undefined)]);
   });
 
   test('continue while the store does not answer, and lose or repeat nothing if it answers later', async () => {

@@ -53,6 +53,11 @@ export class PartedReceipts {
     this.rejoin(Object.assign(settledEntry(update, outcome), { timestampUs }));
   }
 
+  /** Stops waiting for the updates. Their receipts stay as they are. */
+  clear(): void {
+    this.#byFirstId.clear();
+  }
+
   /** Takes over the receipts from the object that the page has used for this space until now. */
   takeOver(former: PartedReceipts): void {
     for (const [key, receipt] of former.#byFirstId) this.#byFirstId.set(key, receipt);

@@ -69,7 +69,7 @@ export class UnaskedSpaces<A extends AppDefinition> {
     const busy: OpenSpace<A>[] = [];
     for (const open of spaces.values()) {
       if (isAsked(open.space) || this.#lingering.has(open.space)) this.#link(open, true);
-      else if (open.hasWork || isNeeded(open)) busy.push(open);
+      else if (open.hasWork || isNeeded(open) || hasPartedReceipts(open)) busy.push(open);
       else {
         this.#link(open, false);
         if (isSaved(open) && !(open.needsCheckpoint && mayCheckpoint())) drop(open);
@@ -86,6 +86,10 @@ export class UnaskedSpaces<A extends AppDefinition> {
     else this.#config.detach(open);
   }
 }
+
+/** Such a receipt can only learn its outcome while its space stays in memory. */
+const hasPartedReceipts = ({ replica }: OpenSpace): boolean =>
+  replica.insides.settler.parted.size > 0;
 
 /**
  * Spaces with a lower number get a place on the links first. Updates may wait for older ones in
