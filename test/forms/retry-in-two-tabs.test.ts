@@ -141,6 +141,44 @@ describe('a conflict that two tabs retry at once', () => {
   });
 });
 
+describe('a further retry', () => {
+  test('runs with other arguments after the first was rejected, or has ended with an alternative', async () => {
+    const { tabs: [tab], fill, left } = await start('takeSome');
+    expect(await retryWith(tab, 4).until('committed')).toMatchObject({ kind: 'rejected' });
+    await fill(2);
+    expect(await retryWith(tab, 3).until('committed')).toMatchObject({ kind: 'alternative' });
+    await fill(10);
+    expect(await retryWith(tab, 1).until('committed')).toEqual(APPLIED);
+    expect(await left()).toBe(9);
+  });
+
+  test('runs with other arguments after a restore has lost the first', async () => {
+    const { stage, tabs: [tab], fill, left, mustList } = await start();
+    await fill(10);
+    const backup = await stage.backUp();
+    await retryWith(tab, 1).until('committed');
+    await stage.restore(backup);
+    await mustList(1);
+    expect(await retryWith(tab, 2).until('committed')).toEqual(APPLIED);
+    expect(await left()).toBe(8);
+  });
+
+  test('runs beside its original if both had taken effect before a restore lost them', async () => {
+    const { stage, tabs: [tab], fill, left, mustList } = await start('takeSome');
+    tab.conflicts[0]?.dismiss();
+    await fill(2);
+    const backup = await stage.backUp();
+    expect(await tab.mutate.takeSome(3).until('committed')).toMatchObject({ kind: 'alternative' });
+    await fill(10);
+    await retryIn(tab).until('committed');
+    await stage.restore(backup);
+    await mustList(2);
+    await fill(10);
+    expect(await outcomesOf(tab.conflicts.map((conflict) => conflict.retry()))).toEqual([APPLIED, APPLIED]);
+    expect(await left()).toBe(4);
+  });
+});
+
 describe.each(['rejected', 'rolled-back'])('a %s conflict', (kind) => {
   test.each([[undefined, 3, 7], [1, 1, 9]])('takes effect once if two tabs retry it with %s and %s', async (one, other, rest) => {
     const { tabs: [first, second], left, mustList, prepare } = await start();

@@ -142,10 +142,15 @@ export interface Needs {
   readonly undoneAs?: Outcome | undefined;
   /**
    * The ID and the time of the conflict that this update retries. Two tabs can do that without
-   * knowing of each other, so the server lets only one retry take effect. `argsHash` is set if the
-   * user has changed the arguments.
+   * knowing of each other, so the server lets only one retry take effect.
    */
-  readonly retries?: (UpdateId & { readonly at: number; readonly argsHash?: number }) | undefined;
+  readonly retries?: (UpdateId & {
+    readonly at: number;
+    /** Set if that update had taken effect, so that the retry adds to it and doesn't replace it. */
+    readonly hasRun?: boolean;
+    /** Set if the user has changed the arguments. It is 0 in a commit that withholds them. */
+    readonly argsHash?: number;
+  }) | undefined;
 }
 
 /**

@@ -410,9 +410,10 @@ function readNeeds(value: unknown, path: string): Needs {
     seqs[replicaId(replica, path)] = of;
   }
   if (retries !== undefined) {
-    const { argsHash } = fieldsOf(retries, path);
+    const { hasRun, argsHash } = fieldsOf(retries, path);
+    const conflict = { ...readSeen(retries), ...(hasRun === true && { hasRun }) };
     const changed = argsHash !== undefined && { argsHash: integer(argsHash, path) };
-    return { policy, seqs, retries: { ...readSeen(retries), ...changed } };
+    return { policy, seqs, retries: { ...conflict, ...changed } };
   }
   if (undoes === undefined) return { policy, seqs };
   const needs: Needs = { policy, seqs, undoes: readId(undoes, path) };

@@ -157,11 +157,12 @@ export function conflictRecord(
 
 /**
  * What a retry of this conflict names, so that the server lets only one take effect. All retries
- * name the first conflict, until the user has been told that one of them has run.
+ * name the first conflict, until the user has been told that one of them has run. If a restore
+ * loses both an update that has run and its retry, `hasRun` lets the user send each of them again.
  */
 export function requestOf(record: ConflictRecord): NonNullable<Needs['retries']> {
   const { id, firstId = id, askedAt: at, outcome, changed, retries } = record;
   const hasRun = outcome.kind === 'rejected' ? outcome.code === 'already-retried'
     : changed ?? (outcome.kind === 'merged' || outcome.kind === 'alternative');
-  return hasRun ? { ...id, at } : retries ?? { ...firstId, at };
+  return hasRun ? { ...id, at, hasRun: true } : retries ?? { ...firstId, at };
 }

@@ -27,8 +27,10 @@ export interface Verdict {
 export function identitiesOf(needs: Needs | undefined): readonly Identity[] {
   if (needs?.undoes) return [undoOf(needs.undoes)];
   if (needs?.retries === undefined) return [];
-  const anyRetry = identityUnder(RETRY_PREFIX, needs.retries, needs.retries.at);
-  return [{ ...anyRetry, name: `arguments ${needs.retries.argsHash ?? 'unchanged'}` }, anyRetry];
+  const { hasRun, argsHash = 'unchanged' } = needs.retries;
+  const conflict = identityUnder(RETRY_PREFIX, needs.retries, needs.retries.at);
+  const name = hasRun ? 'in addition' : 'instead';
+  return [{ ...conflict, name: `${name}, arguments ${argsHash}` }, { ...conflict, name }];
 }
 
 /** What a commit decides for later follow-ups. After a rejected one, the user may try again. */
