@@ -83,14 +83,22 @@ export function charsWrittenIn(elsewhere: PartsElsewhere): number {
 export function toldOf(
   update: Update, app: AppDefinition, { isUnentitled }: Decision<unknown>,
 ): Update {
-  const { name, args, context } = update;
+  const { name, context } = update;
   const { csn, vector, aheadMs, spaces, dates, awaited, seen, lost, isUnsure, was } = context;
   const isPlain = (aheadMs ?? spaces ?? dates ?? awaited ?? lost ?? isUnsure ?? was) === undefined
     && (seen ?? context.isExpendable ?? context.sawFailedRow) === undefined;
   const mutation = app.definitions.get(name);
   const hasArgs = mutation !== undefined && mutation.spaces === undefined && isUnentitled !== true;
   if (hasArgs && isPlain) return update;
-  return { ...update, context: { csn, vector }, args: hasArgs ? args : null };
+  const told = { ...update, context: { csn, vector } };
+  return hasArgs ? told : { ...withoutArgsHash(told), args: null };
+}
+
+/** A reader could find out withheld arguments by comparing their hash with those of guesses. */
+function withoutArgsHash(update: Update): Update {
+  const { needs } = update;
+  if (needs?.retries?.argsHash === undefined) return update;
+  return { ...update, needs: { ...needs, retries: { ...needs.retries, argsHash: 0 } } };
 }
 
 export const withoutArgs = (entry: CommitEntry, update: Update): CommitEntry => {

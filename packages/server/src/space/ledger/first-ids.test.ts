@@ -102,6 +102,13 @@ describe('the retry of a conflict', () => {
     expect(send(server, 'b', [retryOf(6)])).toEqual([APPLIED, true]);
     expect(send(server, 'c', [retryOf(5)], 'bob')).toEqual([APPLIED, true]);
   });
+
+  test('shows no hash of the arguments in a commit that withholds them', () => {
+    const server = newServer();
+    send(server, 'tab', [{ ...retryOf(5, { argsHash: 7 }), name: 'ofANewerApp' }]);
+    const commit = server.store.stored(TEAM)?.entries.at(-1);
+    expect(commit?.body).toMatchObject({ args: null, needs: { retries: { argsHash: 0 } } });
+  });
 });
 
 describe('an undo whose commit is gone', () => {
