@@ -35,7 +35,7 @@ interface Placed {
 }
 
 /** The server gives these rejections without running the update. */
-const UNRUN: ReadonlySet<string> = new Set(['forbidden', 'space-deleted', 'replica-cloned', 'overtaken', 'maybe-applied']);
+const UNRUN: ReadonlySet<string> = new Set(['forbidden', 'space-deleted', 'replica-cloned', 'overtaken', 'maybe-applied', 'already-retried']);
 
 export class Authors {
   readonly #world: World;

@@ -381,8 +381,18 @@ type Call = Pick<Update, 'id' | 'formerly' | 'name' | 'args' | 'at' | 'needs'>;
  * The same text for all commits of one call. Without arguments, its first id and time must do. So
  * they must for a retry, which has the arguments of its conflict (see `checkRetries`).
  */
-const wishOf = ({ id, formerly = id, name, args, at, needs }: Call): string =>
-  canonical(OVER_SPACES.has(name) || args === null || needs?.retries ? [name, updateKey(formerly), at] : [name, args]);
+function wishOf(call: Call): string {
+  const { id, formerly = id, name, args, at } = call;
+  return canonical(OVER_SPACES.has(name) || args === null || retriesAnother(call) ? [name, updateKey(formerly), at] : [name, args]);
+}
+
+/** False if the retry of a lost update names its own first id, and so is a copy of that call. */
+export function retriesAnother({ formerly, at, needs }: Pick<Update, 'formerly' | 'at' | 'needs'>): boolean {
+  const retries = needs?.retries;
+  if (retries === undefined) return false;
+  if (formerly === undefined || retries.at !== at) return true;
+  return updateKey(standInFor(formerly)) !== updateKey(standInFor(retries));
+}
 
 /** True if an earlier retry of the same conflict has decided the outcome of this commit. */
 function repeatsRetry({ entries }: Truth, entry: CommitEntry): boolean {

@@ -11,7 +11,7 @@ import { standInFor } from '../../../packages/server/src/space/ledger/unproved-i
 import { wishOf } from '../clients/wishes.js';
 import { userOf } from '../world/network.js';
 import type { Process } from '../world/world.js';
-import { areEqual, changesNothing, firstIdOf, Violation, type Truth } from './checkers.js';
+import { areEqual, changesNothing, firstIdOf, retriesAnother, Violation, type Truth } from './checkers.js';
 import { count, type Tally } from './coverage.js';
 
 const FORGOTTEN = 'it came again after its space was deleted';
@@ -25,11 +25,27 @@ export function countRequests(truth: Truth, tally: Tally): void {
 
 /**
  * True if the commit writes nothing, and tells the outcome with which one of the `earlier` commits
- * has answered the same request. Its author needs no right for that.
+ * has answered the same request, or that one of them makes it needless. Its author needs no right
+ * for that.
  */
 export function isRepeatOf(earlier: readonly CommitEntry[], entry: CommitEntry): boolean {
   return isIdle(entry) && earlier.some((first) => first.csn < entry.csn
-    && first.user === entry.user && areEqual(first.outcome, entry.outcome) && isSameRequest(first, entry));
+    && first.user === entry.user && (repeats(first, entry) || isRefusedFor(first, entry)));
+}
+
+const repeats = (first: CommitEntry, again: CommitEntry): boolean =>
+  areEqual(first.outcome, again.outcome) && isSameRequest(first, again);
+
+const isAlreadyRetried = ({ outcome }: CommitEntry): boolean =>
+  outcome.kind === 'rejected' && outcome.code === 'already-retried';
+
+/** True if `again` undoes a retry that changed nothing, or is its rival with other arguments. */
+function isRefusedFor(retry: CommitEntry, again: CommitEntry): boolean {
+  const retried = retry.body?.needs?.retries;
+  if (!isAlreadyRetried(again) || retried === undefined || retry.outcome.kind === 'rejected') return false;
+  const { undoes, retries } = again.body?.needs ?? {};
+  if (undoes !== undefined) return isIdle(retry) && updateKey(undoes) === updateKey(retry.id);
+  return isSameRequest(retry, again) && (retried.argsHash === 0 || retried.argsHash !== retries?.argsHash);
 }
 
 /** True for two copies of one update, two undos of one update, or two retries of one conflict. */
@@ -61,6 +77,9 @@ export function checkRetries(truth: Truth, tally: Tally): void {
   for (const history of truth.histories) {
     const effective = new Map<string, CommitEntry>();
     for (const entry of history.entries) {
+      if (isAlreadyRetried(entry) && !isRepeatOf(history.entries, entry)) {
+        throw new Violation(RETRIED_ONCE, `${updateKey(entry.id)} at csn ${entry.csn} is refused, although no other retry came first`);
+      }
       const request = requestOf(entry);
       if (request === undefined || entry.outcome.kind === 'rejected') continue;
       const first = effective.get(request);
@@ -84,7 +103,7 @@ function excuseOfRetry(history: Truth, first: CommitEntry | undefined, entry: Co
   throw new Violation(RETRIED_ONCE, `${where} has run after ${updateKey(first.id)} at csn ${first.csn}`);
 }
 
-const isRetry = ({ body }: CommitEntry): boolean => body?.needs?.retries !== undefined;
+const isRetry = ({ body }: CommitEntry): boolean => body !== undefined && retriesAnother(body);
 const isIdle = (entry: CommitEntry): boolean => entry.parts === undefined && changesNothing(entry);
 
 /** The same text for a request and its retries. Like `undoneBy`, it prefers the wish to an id. */
