@@ -1,4 +1,4 @@
-/** An undo that was made for another outcome, beside 0.10, the last release that applies it. */
+/** Outdated undos and retries beside 0.10, the last release that recognizes neither. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -44,7 +44,7 @@ test('the server rejects the outdated undo of a page of 0.10', async () => {
   });
 });
 
-test('a page tells its user that a server of 0.10 has applied an outdated undo', async () => {
+async function startOlderServer(): Promise<Nodes> {
   const folder = mkdtempSync(join(tmpdir(), 'oxbow-undo-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true, maxRetries: 3 }));
   const app = join(folder, 'app.mjs');
@@ -55,13 +55,35 @@ test('a page tells its user that a server of 0.10 has applied an outdated undo',
     stdin: { contents, resolveDir: import.meta.dirname }, outfile: app,
     bundle: true, platform: 'node', format: 'esm', conditions: ['oxbow-source'],
   });
-  const nodes = await Nodes.start({ folder, command: join(BUILD, 'server.mjs'), app, count: 1, isAlone: true });
+  return Nodes.start({ folder, command: join(BUILD, 'server.mjs'), app, count: 1, isAlone: true });
+}
+
+test('a page tells its user that a server of 0.10 has applied an outdated undo', async () => {
+  const nodes = await startOlderServer();
   try {
     expect(await race(sdk, nodes.urls)).toMatchObject({
       outcome: { kind: 'applied' },
       conflicts: [['book', undefined], ['cancel', 'undo']],
     });
   } finally {
+    await nodes.signal(0, 'SIGTERM');
+  }
+});
+
+test('a server of 0.10 accepts a retry that names its conflict', async () => {
+  const nodes = await startOlderServer();
+  const sync = [sdk.server([...nodes.urls], { token: 'dev:bob' })];
+  const bob = await sdk.openReplica({ app: hotelApp(sdk), storage: sdk.memory(), sync });
+  try {
+    const team = await bob.open('team');
+    await team.mutate.book(ANNS).until('committed');
+    await team.mutate.book({ room: 'blue', guest: 'bob' }).until('committed');
+    const [conflict] = team.conflicts;
+    if (conflict?.name !== 'book') return expect.unreachable();
+    const retry = conflict.retry({ room: 'green', guest: 'bob' });
+    expect(await retry.until('committed')).toEqual({ kind: 'applied' });
+  } finally {
+    await bob.close();
     await nodes.signal(0, 'SIGTERM');
   }
 });
