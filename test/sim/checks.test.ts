@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { CommitEntry, Effect, ReplicaId, SpaceId, UpdateId } from '@oxbow/sdk/protocol';
 import { EventCounter } from '../checkers/history.js';
 import { AccessChecks } from './checks/access.js';
-import { Truth } from './checks/checkers.js';
+import { SessionChecker, Truth } from './checks/checkers.js';
 import { addCoverage, describeTally, emptyCoverage, type Tally } from './checks/coverage.js';
 import { Moments } from './checks/moments.js';
 import { OrderHistory } from './checks/order-history.js';
@@ -228,6 +228,41 @@ describe('two updates that each append to one list and read the other', () => {
     expect(check(1, deleteSpace('a'))).toEqual({ examined: 2, excused: {} });
     const tally = check(1, deleteSpace('b'));
     expect([tally.examined, excusedIn(tally)]).toEqual([1, 1]);
+  });
+});
+
+describe('an own update that is no longer pending, and has no commit under the id of its receipt', () => {
+  const MISSING = 'a replica shows its own updates';
+  const reissued = { formerly: idOf('first') };
+
+  /** The client last holds the update under the id `heldAs`, and then has the rows up to `csn`. */
+  function readAfter(body: object, { csn = 1, heldAs = 'first', isUnknown = true } = {}): () => void {
+    const truth = new Truth();
+    const session = new SessionChecker('tab', truth);
+    const id = idOf(heldAs);
+    session.wrote({ id, name: 'add', at: 1, outcome: { kind: isUnknown ? 'unknown' : 'applied' } });
+    session.read(0, [heldAs === 'first' ? { id } : { id, ...reissued }]);
+    commit(truth, 'last', body);
+    return () => session.read(csn, []);
+  }
+
+  test('is accepted if the rows include its commit under a new id', () => {
+    expect(readAfter(reissued)).not.toThrow();
+    expect(readAfter(reissued, { heldAs: 'second' })).not.toThrow();
+  });
+
+  test('is refused if the rows are older than that commit', () => {
+    expect(readAfter(reissued, { csn: 0 })).toThrow(MISSING);
+  });
+
+  test('is refused if the commit belongs to another update', () => {
+    expect(readAfter({ formerly: idOf('other') })).toThrow(MISSING);
+    expect(readAfter({ ...reissued, at: 2 })).toThrow(MISSING);
+    expect(readAfter({ ...reissued, name: 'book' })).toThrow(MISSING);
+  });
+
+  test('is refused if its receipt claims to know the outcome', () => {
+    expect(readAfter(reissued, { isUnknown: false })).toThrow(MISSING);
   });
 });
 

@@ -14,6 +14,7 @@ import type { Transacted } from '../../../packages/sdk/src/api/features.js';
 import { PARTNER_TABLE } from '../../../packages/sdk/src/model/rows/partner-row.js';
 import { TRANSACTED_TABLE } from '../../../packages/sdk/src/model/run/transact.js';
 import { partsWaitMs } from '../../../packages/sdk/src/features/multi-space/machine/commits-together.js';
+import type { Receipt } from '../../../packages/sdk/src/replica/log/receipt.js';
 import { erasureEntry, SPACE_DELETED, type Erasure } from '../../../packages/server/src/space/store/erasure.js';
 import { IMPORT_TABLE } from '../../../packages/server/src/space/import-mark.js';
 import { standInFor } from '../../../packages/server/src/space/ledger/unproved-ids.js';
@@ -825,6 +826,8 @@ export function checkNeeds(truth: Truth): void {
   }
 }
 
+type OwnReceipt = Pick<Receipt, 'id' | 'name' | 'at' | 'outcome'>;
+
 /**
  * Checks what a client shows while it runs: never an older state than before, and always its own
  * updates.
@@ -834,33 +837,46 @@ export class SessionChecker {
   readonly #truth: Truth;
   #csn = 0;
   /**
-   * The receipts of the client's own updates. A receipt knows the present id of its update, which
-   * may change.
+   * The receipts of the client's own updates, each with the first id of its update. A receipt knows
+   * only the latest id that the client has heard of.
    */
-  readonly #own = new Set<{ readonly id: UpdateId }>();
+  readonly #own = new Map<OwnReceipt, UpdateId>();
 
   constructor(client: string, truth: Truth) {
     this.#client = client;
     this.#truth = truth;
   }
 
-  wrote(receipt: { readonly id: UpdateId }): void {
-    this.#own.add(receipt);
+  wrote(receipt: OwnReceipt): void {
+    this.#own.set(receipt, receipt.id);
+  }
+
+  /** Call this at each read, with the updates that are still pending at the client. */
+  read(csn: number, pending: readonly Pick<Update, 'id' | 'formerly'>[]): void {
+    must(csn >= this.#csn, 'reads are monotonic', () => `${this.#client} went from csn ${this.#csn} to ${csn}`);
+    this.#csn = csn;
+    const held = new Map(pending.map(({ id, formerly = id }) => [updateKey(id), formerly]));
+    for (const [receipt, first] of this.#own) {
+      const key = updateKey(receipt.id);
+      const isSettled = this.#commitsOf(receipt, first).some((entry) => entry.csn <= csn);
+      must(isSettled || held.has(key), 'a replica shows its own updates', () => `${this.#client} no longer holds ${key}`);
+      if (isSettled) this.#own.delete(receipt);
+      else this.#own.set(receipt, held.get(key) ?? first);
+    }
   }
 
   /**
-   * Call this at each read. `held` are the keys of the updates that are still pending at the
-   * client.
+   * The leader tab may reissue an update, and another tab may then get rows that skip its commit.
+   * That tab never hears of the new id, so its receipt keeps the old one and says `unknown`.
    */
-  read(csn: number, held: ReadonlySet<string>): void {
-    must(csn >= this.#csn, 'reads are monotonic', () => `${this.#client} went from csn ${this.#csn} to ${csn}`);
-    this.#csn = csn;
-    for (const receipt of this.#own) {
-      const key = updateKey(receipt.id);
-      const isSettled = (this.#truth.csnByUpdate.get(key) ?? Infinity) <= csn;
-      must(isSettled || held.has(key), 'a replica shows its own updates', () => `${this.#client} no longer holds ${key}`);
-      if (isSettled) this.#own.delete(receipt);
-    }
+  #commitsOf(receipt: OwnReceipt, first: UpdateId): readonly CommitEntry[] {
+    const truth = this.#truth;
+    const direct = truth.get(updateKey(receipt.id));
+    const commits = direct === undefined ? [] : [direct];
+    if (receipt.outcome.kind !== 'unknown') return commits;
+    const reissued = truth.entries.filter((entry) => firstIdOf(entry) === updateKey(first)
+      && entry.body?.name === receipt.name && entry.body.at === receipt.at);
+    return [...commits, ...reissued, ...truth.tooOld(receipt)];
   }
 }
 

@@ -2,7 +2,7 @@
  * A space that a simulated client has open. Its methods compare what the client shows with the
  * commits that the servers chose.
  */
-import { realHistory, updateKey, type CommitEntry, type SpaceId } from '@oxbow/sdk/protocol';
+import { realHistory, type CommitEntry, type SpaceId } from '@oxbow/sdk/protocol';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
 import { whenCurrent, type ReadingMachine } from '../../../packages/sdk/src/replica/links/reads.js';
 import {
@@ -99,7 +99,7 @@ export class OpenSpace {
     this.#profile = replica.profile;
     this.typist?.look();
     this.#setting.shown.look(this.screen);
-    this.session.read(csn, new Set(replica.pending().map(({ id }) => updateKey(id))));
+    this.session.read(csn, replica.tentative);
   }
 
   get screen(): Screen {
