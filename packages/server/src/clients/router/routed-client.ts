@@ -146,10 +146,23 @@ export class RoutedClient implements ClientHandler {
   #toFeature(kind: FrameKind, space: SpaceId, frame: string): void {
     const route = this.#routes.get(this.#parts.groupOf(space));
     if (route !== undefined && kind === 'signed-updates') route.updates += 1;
+    if (route !== undefined && kind === 'certificate') this.#reopenIfEarly(route, space);
     const isKnown = route?.features.includes(ruleOf(kind).feature ?? '') === true;
     this.#forward(kind, frame, isKnown ? route.forwarded : undefined);
     if (kind !== 'call' || isKnown || route?.spaces.has(space) !== true) return;
     this.connection.send(encodeCalled(space, decodeCall(frame).id, LEADER_OUTDATED));
+  }
+
+  /**
+   * Before its welcome, a leader gets neither certificates nor proofs of keys, and would misjudge
+   * the updates that rely on them. So the space is closed there, which makes the leader drop its
+   * updates. The client opens it again after the welcome, and then shows its certificates anew.
+   */
+  #reopenIfEarly(route: Route, space: SpaceId): void {
+    const { forwarded, isWelcomed, spaces } = route;
+    if (forwarded === undefined || isWelcomed || !spaces.delete(space)) return;
+    this.#parts.outputs.sendForwarded(forwarded.id, encodeMessage({ kind: 'leave', space }));
+    this.#lose(route, [space]);
   }
 
   #routedQueries(): RoutedQueries {
@@ -209,6 +222,7 @@ export class RoutedClient implements ClientHandler {
       }
     }
     if (kind === 'updates') route.updates += 1;
+    if (kind === 'updates' && this.#proofs.length > 0) this.#reopenIfEarly(route, space);
     this.#forward(kind, frame, forwarded);
     if (kind === 'leave') this.#left(route, space);
   }

@@ -137,6 +137,67 @@ describe('the router of a node', () => {
     expect([ann.client.closedWith, bob.client.closedWith]).toEqual([undefined, undefined]);
   });
 
+  it('refuses no carried update whose certificate came before the welcome of a new leader', () => {
+    const router = new TestRouter({ certifier: testCertifier() });
+    const space = spaceOf('a/1');
+    const key = keyNamed('bob');
+    const replica = replicaWith(key);
+    const bob = router.client(replica, 'bob');
+    const proof = key.sign(signableKey({ app: 'test', replica, user: 'bob' }));
+    bob.sayText(encodePeerMessage({ kind: 'certify', key: key.publicKey, signature: proof }));
+    bob.open(space);
+    const certificates = router.certified.get(bob.link)?.filter(({ kind }) => kind === 'certificate');
+    const text = encodeUpdate(bob.update('add', add('x')));
+    const signature = key.sign(signableUpdate({ app: 'test', space, history: '' }, 'bob', text));
+    const ann = router.client('r1').open(space);
+    const show = (): void => certificates?.forEach((one) => ann.sayText(encodePeerMessage(one)));
+    const bring = (): void => {
+      const updates = [{ text, signature, history: '' }];
+      ann.sayText(encodePeerMessage({ kind: 'signed-updates', space, updates }));
+      router.settle();
+    };
+    const leader = router.loseLeader(1).restarted();
+    router.servers.set(1, leader);
+    router.machine.leaderChosen(1);
+
+    const summary = { history: '', csn: 0, vector: {} };
+    ann.say({ kind: 'open', space, round: 1, wants: 'all', summary, settledSeq: 0 });
+    show();
+    router.settle();
+    bring();
+
+    expect(router.certified.get(ann.link)?.filter(({ kind }) => kind === 'refused')).toEqual([]);
+    expect(ann.all('fail')).toMatchObject([{ code: 'not-leader', space, retryMs: 0 }]);
+    ann.open(space);
+    show();
+    bring();
+    expect(leader.store.stored(space)?.entries).toMatchObject([{ user: 'bob' }]);
+  });
+
+  it('passes on no update before the leader has the proofs of the keys that it may name', () => {
+    const router = new TestRouter({ certifier: testCertifier() });
+    const space = spaceOf('a/1');
+    const key = keyNamed('ann');
+    const replica = replicaWith(key);
+    const ann = router.client(replica, 'ann');
+    const signature = key.sign(signableKey({ app: 'test', replica, user: 'ann' }));
+    ann.sayText(encodePeerMessage({ kind: 'certify', key: key.publicKey, signature }));
+    router.client('r2').open(space);
+    const update = ann.update('add', add('x'));
+
+    const summary = { history: '', csn: 0, vector: {} };
+    ann.say({ kind: 'open', space, round: 1, wants: 'all', summary, settledSeq: 0 });
+    ann.bring(space, update);
+    router.settle();
+
+    expect(ann.all('fail')).toMatchObject([{ code: 'not-leader', space, retryMs: 0 }]);
+    expect(router.servers.get(1)?.store.stored(space)?.entries ?? []).toEqual([]);
+    ann.open(space);
+    ann.bring(space, update);
+    router.settle();
+    expect(router.servers.get(1)?.store.stored(space)?.entries).toHaveLength(1);
+  });
+
   it('makes the client open a space again that has moved to another group, as soon as this group has a leader', () => {
     const router = new TestRouter();
     const ann = router.client('r1').open('a/1').open('a/2').open('b/1');
