@@ -4,7 +4,10 @@ import { forgetPagesWith } from './page-store.js';
 
 /** The options of {@link clearDevice}. By default, both show a dialog of the browser in English. */
 export interface ClearDeviceOptions {
-  /** Asks the user whether to log out although this work would be lost. */
+  /**
+   * Asks the user whether to log out although this work would be lost. If the server can't be
+   * reached, all counts may be 0 while `isCounted` is false.
+   */
   readonly confirmLoss?: (work: UnsentWork) => boolean | Promise<boolean>;
   /** Tells the user that some data could not be deleted. You should still end their session. */
   readonly onError?: (error: unknown) => void;
@@ -12,7 +15,8 @@ export interface ClearDeviceOptions {
 
 /**
  * Deletes a user's replica and cached pages before you end their session. Returns false, and
- * deletes nothing, if the user would rather keep their unsent changes.
+ * deletes nothing, if the user would rather keep their changes. It also asks if the server can't be
+ * reached, because only the server can tell whether a restore has lost synced work.
  *
  * @example
  * ```ts
@@ -24,6 +28,12 @@ export async function clearDevice(
     signOut(user: string, options?: { readonly discard?: boolean }): Promise<
       { readonly kind: 'signed-out' } | ({ readonly kind: 'refused' } & UnsentWork)
     >;
+    unsentWork?(user: string): Promise<UnsentWork>;
+    replicaOf?(user: string): {
+      readonly health: { readonly online: boolean };
+      stored(): Promise<string[]>;
+      read(names: readonly string[], fn: () => boolean): Promise<boolean>;
+    } | undefined;
   },
   user: string,
   options: ClearDeviceOptions = {},
@@ -32,11 +42,35 @@ export async function clearDevice(
     confirmLoss = () => confirm('You may lose changes. Log out anyway?'),
     onError = (error) => alert(`Some of your data is still on this device. ${String(error)}`),
   } = options;
-  const result = await client.signOut(user).catch(onError);
+  const result = await signOutIfSafe(client, user).catch(onError);
   if (result?.kind === 'refused') {
     if (!(await confirmLoss(result))) return false;
     await client.signOut(user, { discard: true }).catch(onError);
   }
   await forgetPagesWith(user).catch(onError);
   return true;
+}
+
+type Client = Parameters<typeof clearDevice>[0];
+
+async function signOutIfSafe(client: Client, user: string): ReturnType<Client['signOut']> {
+  if (client.unsentWork === undefined || !(await mayHaveOnlyCopy(client, user))) {
+    return client.signOut(user);
+  }
+  const work = await client.unsentWork(user);
+  return { kind: 'refused', ...work, isCounted: false };
+}
+
+/** `health.online` alone proves nothing, because it stays true for a while after a server dies. */
+async function mayHaveOnlyCopy(client: Client, user: string): Promise<boolean> {
+  const replica = client.replicaOf?.(user);
+  if (replica === undefined) return true;
+  try {
+    const [space] = await replica.stored();
+    if (space === undefined) return false;
+    return !replica.health.online || await replica.read([space], () => false);
+  } catch {
+    // The user is asked, whatever has kept the server from answering.
+    return true;
+  }
 }
