@@ -1,7 +1,9 @@
 /** An import keeps the order of a file's updates across spaces, even if one of the spaces fails. */
+import { tabs } from '@oxbow/sdk';
 import { defineApp, memory, mutation, table, unchecked, type Replica, type Storage } from '@oxbow/sdk/node';
 import { describe, expect, it } from 'vitest';
-import { packCharsMax, persistOpsTarget } from '../../packages/sdk/src/protocol/data/limits.js';
+import { MemoryTabs } from '../../packages/sdk/src/drivers/testing/memory-tabs.js';
+import { packCharsMax, persistOpsTarget, windowChars } from '../../packages/sdk/src/protocol/data/limits.js';
 import { PATIENT, Stage } from '../stage/stage.js';
 
 const app = defineApp({
@@ -101,20 +103,25 @@ it('a space to which the user has lost the right does not keep the others out', 
   expect(Object.keys(imported).sort()).toEqual(['hall', 'notes']);
 }, 120_000);
 
+type Opened = Parameters<Storage['open']>[0];
+
 /** Keeps nothing after the first write that has updates, as if the process had died there. */
 function dyingAfterFirstUpdates(storage: Storage): Storage {
   let isDead = false;
+  const dying = (done: Opened): Opened => (opened) => {
+    if (!opened.ok) return done(opened);
+    const store = opened.value;
+    const write = store.write.bind(store);
+    store.write = (ops, ...rest) => {
+      write(isDead ? [] : ops, ...rest);
+      isDead ||= ops.some(({ collection }) => collection === 'updates');
+    };
+    done(opened);
+  };
   return {
-    open: (done) => storage.open((opened) => {
-      if (!opened.ok) return done(opened);
-      const store = opened.value;
-      const write = store.write.bind(store);
-      store.write = (ops, written) => {
-        write(isDead ? [] : ops, written);
-        isDead ||= ops.some(({ collection }) => collection === 'updates');
-      };
-      done(opened);
-    }),
+    ...storage,
+    open: (done) => storage.open(dying(done)),
+    share: (done) => storage.share?.(dying(done)),
   };
 }
 
@@ -143,4 +150,43 @@ it('a crash during a large import keeps no space without the updates that it fol
   const restarted = await stage.device('ann', { storage });
   expect((await restarted.open('hall')).pending().length).toBe(persistOpsTarget + 2);
   expect((await restarted.open('rooms')).pending()).toHaveLength(1);
+}, 120_000);
+
+it('a crash during an import in a second tab keeps no update without its predecessor', async () => {
+  const stage = await Stage.start(app);
+  const storage = memory();
+  const dying = dyingAfterFirstUpdates(storage);
+  const browser = new MemoryTabs();
+  const newTab = () => stage.device('ann', {
+    storage: dying, sync: [tabs({ driver: browser.tab((task) => void setTimeout(task)) })],
+  });
+  const laptop = await stage.device('ann');
+  const first = await newTab();
+  const second = await newTab();
+  const hall = await laptop.open('hall');
+  const rooms = await laptop.open('rooms');
+  await hall.mutate.append({ to: 'hall', text: '' }).until('committed');
+  await rooms.mutate.append({ to: 'rooms', text: '' }).until('committed');
+  await textAt(second, 'hall');
+  await textAt(second, 'rooms');
+  await stage.stop();
+  hall.mutate.append({ to: 'lobby', text: '0' });
+  // These fill the link between the tabs, so that the update behind them arrives last.
+  const padding = 'x'.repeat(packCharsMax);
+  const padded = 2 * windowChars / packCharsMax;
+  for (let count = 0; count < padded; count++) rooms.mutate.append({ to: 'rooms', text: '', padding });
+  rooms.mutate.append({ to: 'lobby', text: '1' });
+  hall.mutate.append({ to: 'lobby', text: '2' });
+
+  await second.importUnsynced(await laptop.exportUnsynced());
+  for (const name of ['hall', 'rooms']) {
+    const space = await first.open(name);
+    await expect.poll(() => space.pending().length, PATIENT).toBeGreaterThan(0);
+  }
+  await second.close();
+  await first.close();
+
+  const restarted = await stage.device('ann', { storage });
+  expect((await restarted.open('hall')).pending()).toHaveLength(2);
+  expect((await restarted.open('rooms')).pending().length).toBe(padded + 1);
 }, 120_000);

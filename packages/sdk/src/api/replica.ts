@@ -439,9 +439,9 @@ export class Replica<A extends AppDefinition> {
    * after those of the failed one fails with it, unless the cause is a missing right.
    *
    * Errors: `bad-bundle`, `bundle-gap`, `bundle-other-user`, `bundle-other-app`,
-   * `part-unavailable`, `replica-closed`, the signal's reason, and the errors of `open`. If the
-   * data never arrives because the user may not read the space, the error is `access-ended` or
-   * `forbidden`.
+   * `leader-tab-silent`, `part-unavailable`, `replica-closed`, the signal's reason, and the errors
+   * of `open`. If the data never arrives because the user may not read the space, the error is
+   * `access-ended` or `forbidden`.
    */
   async importUnsynced(bytes: Uint8Array, options: ImportOptions = {}): Promise<Imported> {
     this.#closing.check();

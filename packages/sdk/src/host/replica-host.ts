@@ -276,6 +276,9 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
   /** With tabs: asks the leader tab to forget the space. The returned function ends the wait. */
   forgetElsewhere?(space: SpaceId, done: Done<void>): () => void;
 
+  /** With tabs: tries once to make this tab the leader tab. `isLeaderTab` shows the success. */
+  takeLead?(): void;
+
   /** With tabs: a channel to the others for a feature, and the number of this tab. */
   channel?(
     name: string, received: (message: unknown) => void,

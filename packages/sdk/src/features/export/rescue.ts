@@ -7,6 +7,7 @@
  * With `peers()`, the file also has signed updates of all authors
  * (features/peers/machine/signed-file.ts).
  */
+import type { Clock } from '../../drivers/clock.js';
 import type { AppDefinition } from '../../model/index.js';
 import type { OwnInFile, SignedPart } from '../peers/machine/signed-file.js';
 import { updatesIn } from '../../protocol/exchange/bundle.js';
@@ -68,7 +69,7 @@ async function exportUnsynced<A extends AppDefinition>(
 
 /**
  * Errors: `bad-bundle`, `bundle-other-user`, `bundle-other-app`, `bundle-gap`, `peers-missing`,
- * `access-ended`, `forbidden`, those of `open`.
+ * `access-ended`, `forbidden`, `leader-tab-silent`, those of `open`.
  */
 async function importUnsynced<A extends AppDefinition>(
   parts: RescueParts<A>, bytes: Uint8Array, options: ImportOptions,
@@ -92,11 +93,13 @@ async function importUnsynced<A extends AppDefinition>(
     }),
   }));
   const allBegun = Promise.allSettled(begun.map(({ ready }) => ready));
+  let leading: Promise<void> | undefined;
+  const lead = (): Promise<void> => leading ??= becomeLeaderTab(parts, options);
   const attempts = begun.map(async ({ one, ready }) => {
     try {
       const finish = await ready;
       await allBegun;
-      const receipts = await finish();
+      const receipts = await finish(lead);
       return [[one.space, receipts] as const];
     } catch (error) {
       if (options.onFailed === undefined) throw error;
@@ -115,17 +118,50 @@ function mustBeSameUser(writer: string | null, reader: string | null): void {
   throw new OxbowError('bundle-other-user', `The file belongs to '${writer}', not to '${reader}'. Sign in as '${writer}'.`);
 }
 
+/**
+ * Another tab would hand its updates to the leader tab space by space, and a crash between two
+ * saves would keep an update without its predecessor. The leader tab saves them all in one write.
+ */
+async function becomeLeaderTab<A extends AppDefinition>(
+  { page, closing, clock }: CallParts<A>, { signal, timeoutMs = TIMEOUT_MS }: ImportOptions,
+): Promise<void> {
+  if (page.present.takeLead === undefined || page.present.isLeaderTab) return;
+  page.present.takeLead();
+  return closing.race<void>((resolve, reject) => {
+    const stop = often(clock, () => {
+      if (page.present.isLeaderTab) resolve();
+    });
+    const cancel = clock.after(timeoutMs, () => {
+      reject(new OxbowError('leader-tab-silent', 'This tab could not take over the store. Close the other tabs, and import the file again.'));
+    });
+    return () => {
+      stop();
+      cancel();
+    };
+  }, { signal });
+}
+
+/** Calls `fn` until the returned function is called. */
+function often(clock: Clock, fn: () => void): () => void {
+  const look = (): void => {
+    cancel = clock.after(LOOK_MS, look);
+    fn();
+  };
+  let cancel = clock.after(LOOK_MS, look);
+  return () => cancel();
+}
+
 /** One space of a file. `writer`: the user whom the file names. */
 type Written = UnsyncedSpace & { readonly writer: string | null };
 
 /**
  * Imports the updates as soon as the data that they build on has arrived from the server. If they
  * follow updates of other spaces, it only waits for that data. Call the result when all spaces have
- * come this far, or have failed.
+ * come this far, or have failed. `lead` resolves when this tab writes to the disk itself.
  */
 async function beginImport<A extends AppDefinition>(
   rescue: RescueParts<A>, one: Written, order: FileOrder, options: ImportOptions,
-): Promise<() => Promise<readonly Receipt[]>> {
+): Promise<(lead: () => Promise<void>) => Promise<readonly Receipt[]>> {
   const { space } = one;
   const hasUnsigned = options.signedOnly !== true;
   if (hasUnsigned) order.add(space, updatesIn(one.bundle));
@@ -143,9 +179,10 @@ async function beginImport<A extends AppDefinition>(
     }
     // The space stays open but leaves the line of `withSpace`, in which the others may still wait.
     const kept = await rescue.open(space, options);
-    return async () => {
+    return async (lead) => {
       try {
         order.mustNotOvertake(space);
+        await lead();
         return await takeUpdates(rescue, kept, { ...one, own: signed }, options);
       } finally {
         kept.close();
@@ -206,8 +243,9 @@ async function takeUpdates<A extends AppDefinition>(
 
 const NONE_SIGNED: OwnInFile = { taken: [], toAdopt: [] };
 const PASSABLE: ReadonlySet<string> = new Set(['bad-bundle', 'bundle-gap', 'peer-failed', 'keys-unavailable']);
-/** How often to look whether the server has answered. An empty space tells no listener. */
+/** How often to look for what no listener tells, such as the server's answer for an empty space. */
 const LOOK_MS = 100;
+const TIMEOUT_MS = 30_000;
 
 /** Returns the updates of this replica's user among the signed ones. */
 async function importSigned<A extends AppDefinition>(
@@ -223,16 +261,10 @@ async function importSigned<A extends AppDefinition>(
     if (hasCommits && (replica.isLoaded || files.isCertified)) return;
     throw new OxbowError('bundle-gap', `Cannot import the signed updates of '${state.space}' before the space has loaded from the server.`);
   };
-  const often = (fn: () => void): (() => void) => {
-    const look = (): void => {
-      cancel = clock.after(LOOK_MS, look);
-      fn();
-    };
-    let cancel = clock.after(LOOK_MS, look);
-    return () => cancel();
-  };
   try {
-    if (hasUpdates(signed)) await whenNoGap({ ...rescue, ...lent }, mustBeReady, often, options);
+    if (hasUpdates(signed)) {
+      await whenNoGap({ ...rescue, ...lent }, mustBeReady, (fn) => often(clock, fn), options);
+    }
   } catch (error) {
     // The server needs these proofs for the unsigned updates of the file.
     const isUnloaded = isGap(error) || (error instanceof OxbowError && lacksRight(error));
@@ -249,7 +281,7 @@ async function importSigned<A extends AppDefinition>(
  */
 function whenNoGap<A extends AppDefinition>(
   { closing, clock, replica, space: { health } }: RescueParts<A> & LentSpace<A>, step: () => void,
-  subscribe: (fn: () => void) => () => void, { signal, timeoutMs = 30_000 }: ImportOptions,
+  subscribe: (fn: () => void) => () => void, { signal, timeoutMs = TIMEOUT_MS }: ImportOptions,
 ): Promise<void> {
   return closing.race<void>((resolve, reject) => {
     let lack: unknown;

@@ -469,6 +469,10 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
     return this.#isLeading && super.isLeaderTab;
   }
 
+  override takeLead(): void {
+    this.#election.takeLead();
+  }
+
   override isAskedElsewhere(space: SpaceId): boolean {
     return this.#tabs?.isWanted(space) === true;
   }

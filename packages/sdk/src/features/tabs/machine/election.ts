@@ -253,6 +253,11 @@ export class Election {
     this.expectAnswer();
   }
 
+  /** This tab has work that only the leader tab can do safely. */
+  takeLead(): void {
+    if (!this.#isFrozen) this.#steal();
+  }
+
   #steal(): void {
     this.#silentTicks = 0;
     this.#frontTicks = undefined;
