@@ -71,6 +71,8 @@ export interface Profile {
   readonly made: Map<string, string>;
   /** The last update that any tab of the profile wrote. */
   lastMade: Made | undefined;
+  /** True if a tab has ever called `goOffline`, which holds for all tabs and can outlast it. */
+  hasGoneOffline: boolean;
 }
 
 export interface Made {
@@ -137,6 +139,7 @@ export class SimTab implements Viewer, Customer {
   readonly #undoer: Undoer | undefined;
   #across: AcrossView | undefined;
   #isClosing = false;
+  #hasTriedAgain = false;
   #lastAt = 0;
 
   constructor(name: string, parts: TabParts) {
@@ -464,7 +467,10 @@ export class SimTab implements Viewer, Customer {
   }
 
   goOffline(): void {
-    if (this.canWrite) this.#host.goOffline();
+    if (!this.canWrite) return;
+    this.#trace('goes offline');
+    this.#parts.profile.hasGoneOffline = true;
+    this.#host.goOffline();
   }
 
   goOnline(): void {
@@ -479,6 +485,7 @@ export class SimTab implements Viewer, Customer {
     if (!this.canWrite) return;
     this.#host.goOnline();
     this.#host.hurry();
+    this.#hasTriedAgain ||= this.isReady;
   }
 
   /**
@@ -487,6 +494,8 @@ export class SimTab implements Viewer, Customer {
    */
   get isSettled(): boolean {
     if (this.process.isPaused || !this.isReady) return false;
+    // The checks at rest expect a connection, so `goOffline` is undone even if nothing is missing.
+    if (this.#parts.profile.hasGoneOffline && !this.#hasTriedAgain) return false;
     const isLimited = (space: string): boolean => this.#parts.setting.rights.of(this.user, space) !== 'all';
     const areSpaces = [...this.#spaces.values()].every(({ open }) =>
       isLimited(open.name) || (open.replica.pending().length === 0 && open.isUpToDate));
