@@ -275,6 +275,40 @@ describe('updates whose records name each other in circles', () => {
     expect(pending()).toEqual([1, 1, 0, 0]);
   });
 
+  it('go on if the circle alternates between permitted and forbidden spaces', () => {
+    const { server, ann, allow, bring, pending } = importer('a', 'x', 'b', 'y');
+    bring('a/phone/1', 'x/phone/1');
+    bring('x/phone/1', 'b/phone/1');
+    bring('b/phone/1', 'y/phone/1');
+    bring('y/phone/1', 'a/phone/1');
+    allow('a', 'b');
+    ann.online();
+    pass(server, [ann], 12);
+    expect(pending()).toEqual([1, 1, 1, 1]);
+    pass(server, [ann], 10);
+    expect(pending()).toEqual([0, 1, 0, 1]);
+  });
+
+  it('keep their order if such a chain only leads back to an earlier update', () => {
+    const { server, ann, allow, bring, pending } = importer('a', 'x', 'b', 'y');
+    bring('a/phone/1', 'lost/phone/1');
+    bring('a/phone/2', 'lost-too/phone/1');
+    bring('y/phone/1', 'a/phone/2');
+    bring('b/phone/1', 'y/phone/1');
+    bring('x/phone/1', 'b/phone/1');
+    bring('a/laptop/1', 'x/phone/1');
+    allow('a', 'b', 'lost', 'lost-too');
+    const frames = vi.spyOn(server.machine, 'frame');
+    ann.online();
+    pass(server, [ann], 60);
+    const sent = frames.mock.calls.map(([, frame]) => decodeMessage(frame))
+      .filter((one) => one.kind === 'updates')
+      .flatMap(({ space, updates }) => updates.map(({ id }) => `${space}/${id.replica}/${id.seq}`));
+    expect([...new Set(sent)].filter((name) => /^[ab]/.test(name)))
+      .toEqual(['a/phone/1', 'a/phone/2', 'b/phone/1', 'a/laptop/1']);
+    expect(pending()).toEqual([0, 1, 0, 1]);
+  });
+
   it('still wait for a predecessor that is not part of the circle', () => {
     const { server, ann, bring, pending } = importer('a', 'b', 'c');
     bring('c/phone/1', 'lost/phone/1');

@@ -22,6 +22,16 @@ interface Lookups {
 
 type Planned = Placed & { readonly later: Placed };
 
+/** What an update in a forbidden space follows. */
+interface Walk {
+  /** The update itself, and those that it follows in forbidden spaces. */
+  readonly homes: Map<LogEntry, SpaceId>;
+  /** For each of them, the others that come right after it. */
+  readonly followers: Map<LogEntry, LogEntry[]>;
+  /** Their predecessors in permitted spaces. */
+  readonly beyond: { readonly before: Placed; readonly follower: LogEntry }[];
+}
+
 export class Overtaking {
   readonly #machine: ReplicaMachine;
   readonly #lookups: Lookups;
@@ -31,6 +41,8 @@ export class Overtaking {
   /** Spaces whose marks may not be on disk yet. */
   readonly #unsaved = new Set<SpaceId>();
   readonly #marked = new Map<SpaceId, readonly UpdateId[]>();
+  /** The results of `awaitedBeyond` by the later update. One pass may ask thousands of times. */
+  #beyondInPass: Map<LogEntry, readonly Placed[]> | undefined;
 
   constructor(machine: ReplicaMachine, lookups: Lookups) {
     this.#machine = machine;
@@ -41,6 +53,14 @@ export class Overtaking {
   isDone({ entry }: Placed, later: Placed): boolean {
     // The updates that this one follows may have got their marks in other spaces.
     return this.#isPassed(entry, this.#usedBy(later)) && this.#unsaved.size === 0;
+  }
+
+  /** The updates of permitted spaces that must go before `later` can overtake `before`. */
+  awaitedBeyond(before: Placed, later: Placed): readonly Placed[] {
+    const awaited = this.#beyondInPass?.get(later.entry)
+      ?? this.#walkBack(before, this.#usedBy(later)).beyond.map((one) => one.before);
+    this.#beyondInPass?.set(later.entry, awaited);
+    return awaited;
   }
 
   /** Logs must not change while a link sends, so this takes effect at the next end of a turn. */
@@ -102,7 +122,9 @@ export class Overtaking {
   /** Passes the update and those before it as far as possible. True if it has passed any. */
   #pass(planned: Planned): boolean {
     const used = this.#usedBy(planned.later);
+    this.#beyondInPass = new Map();
     const passed = this.#passable(planned, used);
+    this.#beyondInPass = undefined;
     for (const [home, entries] of passed) {
       for (const entry of entries) {
         this.#passed.set(entry, [...new Set([...this.#passed.get(entry) ?? [], ...used])]);
@@ -126,20 +148,10 @@ export class Overtaking {
    * They are found together, since imported updates with new ids can follow each other in a circle.
    */
   #passable(planned: Planned, used: readonly SpaceId[]): Map<SpaceId, LogEntry[]> {
-    const { later } = planned;
-    const homes = new Map<LogEntry, SpaceId>();
-    const followers = new Map<LogEntry, LogEntry[]>();
+    const { homes, followers, beyond } = this.#walkBack(planned, used);
     const waiting = new Set<LogEntry>();
-    const first = this.#held(planned.home, planned.entry.update.id);
-    if (first !== undefined && !this.#isPassed(first, used)) homes.set(first, planned.home);
-    for (const [entry, home] of homes) {
-      for (const before of this.#rightBefore({ home, entry })) {
-        if (this.#isPassed(before.entry, used)) continue;
-        if (before.home === home || this.#lookups.isForbidden(before.home)) {
-          homes.set(before.entry, before.home);
-          followers.set(before.entry, [...followers.get(before.entry) ?? [], entry]);
-        } else if (!this.#lookups.isStuckBehind(before, later)) waiting.add(entry);
-      }
+    for (const { before, follower } of beyond) {
+      if (!this.#lookups.isStuckBehind(before, planned.later)) waiting.add(follower);
     }
     for (const entry of waiting) {
       for (const follower of followers.get(entry) ?? []) waiting.add(follower);
@@ -152,6 +164,24 @@ export class Overtaking {
       passable.set(home, entries);
     }
     return passable;
+  }
+
+  /** Follows the predecessors of an update through the forbidden spaces, up to the passed ones. */
+  #walkBack(start: Placed, used: readonly SpaceId[]): Walk {
+    const walk: Walk = { homes: new Map(), followers: new Map(), beyond: [] };
+    const { homes, followers, beyond } = walk;
+    const first = this.#held(start.home, start.entry.update.id);
+    if (first !== undefined && !this.#isPassed(first, used)) homes.set(first, start.home);
+    for (const [entry, home] of homes) {
+      for (const before of this.#rightBefore({ home, entry })) {
+        if (this.#isPassed(before.entry, used)) continue;
+        if (before.home === home || this.#lookups.isForbidden(before.home)) {
+          homes.set(before.entry, before.home);
+          followers.set(before.entry, [...followers.get(before.entry) ?? [], entry]);
+        } else beyond.push({ before, follower: entry });
+      }
+    }
+    return walk;
   }
 
   /** The previous update of its replica, and its predecessors that wait in other homes. */

@@ -413,12 +413,29 @@ export class SendOrder implements AuthorOrder {
    * arises if imported updates have got new ids behind newer ones. Spaces whose updates alternate
    * wait for each other, too, but only for updates that can go.
    */
-  #isStuckBehind({ home, entry }: Placed, later: Placed): boolean {
-    if (home === later.home) return entry.rank >= later.entry.rank;
-    const chain = this.#chainOf(home);
-    const way = chain.slice(0, chain.findIndex(({ by }) => by === later.home) + 1);
-    return (way[0]?.entry.rank ?? Infinity) <= entry.rank && way.every(({ unsent }, i) =>
-      (way[i + 1] ?? later).entry.rank <= (unsent?.rank ?? -1));
+  #isStuckBehind(earlier: Placed, later: Placed): boolean {
+    const reached = [earlier];
+    const visited = new Set<SpaceId>();
+    for (const { home, entry } of reached) {
+      if (home === later.home) {
+        if (entry.rank >= later.entry.rank) return true;
+        continue;
+      }
+      const blocked = this.#blocked.get(home);
+      if (blocked?.unsent === undefined || blocked.entry.removed) continue;
+      if (entry.rank < blocked.entry.rank || visited.has(home)) continue;
+      visited.add(home);
+      const before = { home: blocked.by, entry: blocked.unsent };
+      // A forbidden space sends nothing, so only its log shows what its updates wait for. A peer
+      // may have made up its record, and the wait for it ends anyway (`#abandons`).
+      const isOwnOrder = blocked.entry.isAwaited && before.entry.isAwaited;
+      const isForbidden = before.home !== later.home && lacksRight(this.#refusalOf(before.home));
+      const next = isOwnOrder && isForbidden
+        ? this.overtaking.awaitedBeyond(before, { home, entry: blocked.entry })
+        : [before];
+      for (const one of next) reached.push(one);
+    }
+    return false;
   }
 
   stallOf(home: SpaceId): Stall | undefined {
