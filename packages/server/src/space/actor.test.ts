@@ -327,6 +327,47 @@ describe('a space that a server has open', () => {
     });
   });
 
+  describe('an update that has got a new ID without the one before it', () => {
+    const first = { replica: replicaOf('r0'), seq: 1 };
+    const second = { replica: first.replica, seq: 2 };
+    const start = { csn: 0, vector: {} };
+    const context = { ...start, seen: [{ ...second, at: 5 }] };
+    const reissued = updateOf(ANN.replica, 1, { formerly: second, args: { id: 'other', by: 1 } });
+    const latecomer = updateOf(ANN.replica, 2, { formerly: first });
+    const follower = updateOf(BOB.replica, 1, { context });
+
+    function lastCommitOf(...updates: readonly Update[]): CommitEntry {
+      const actor = actorOf();
+      const commit = (update: Update) => entryOf(actor.intake(update, { ...ANN, replica: update.id.replica }, 10));
+      return updates.map(commit).reduce((_, entry) => entry);
+    }
+
+    it('does not let that one change the work of somebody who saw both in silence', () => {
+      const unrelated = { ...latecomer, args: { id: 'unrelated', by: 1 } };
+      expect(remarkIn(lastCommitOf(reissued, follower, latecomer))).toBe('order');
+      expect(remarkIn(lastCommitOf(reissued, follower, unrelated))).toBeUndefined();
+    });
+
+    it('does not let it do so if a copy has used its number either', () => {
+      const ofCopy = updateOf(first.replica, 1, { at: 7 });
+      expect(remarkIn(lastCommitOf(ofCopy, reissued, follower, latecomer))).toBe('order');
+    });
+
+    it('protects the next updates of a peer, which names it only once', () => {
+      const peer = replicaOf('00000000-0000-8000-8000-000000000000');
+      const naming = updateOf(peer, 1, { context, args: { id: 'other', by: 1 } });
+      const next = updateOf(peer, 2);
+      const dependent = updateOf(peer, 2, { needs: { policy: 'reject', seqs: { [first.replica]: [1] } } });
+      expect(remarkIn(lastCommitOf(reissued, naming, next, latecomer))).toBe('order');
+      expect(lastCommitOf(reissued, latecomer, naming, dependent).outcome).toEqual({ kind: 'applied' });
+    });
+
+    it('is not changed in silence by that one itself, if it was taken from a file', () => {
+      const adopted = updateOf(ANN.replica, 1, { formerly: second, context: { ...start, isUnsure: true } });
+      expect(remarkIn(lastCommitOf(adopted, latecomer))).toBe('order');
+    });
+  });
+
   describe('an update that depends on one whose number a copy has used', () => {
     const first = { replica: replicaOf('r0'), seq: 1 };
     const ofCopy = updateOf(first.replica, 1, { at: 7 });

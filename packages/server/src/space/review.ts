@@ -23,7 +23,7 @@ import type { RecoveredRow } from './ledger/recovered.js';
 import type { Repeats } from './ledger/repeats.js';
 import { asClaimed } from './ledger/unproved-ids.js';
 import { NewWork } from './new-work.js';
-import { Overtaken, type Position } from './shown/overtaken.js';
+import { Overtaken, type Doubts, type Position } from './shown/overtaken.js';
 
 interface ReviewParts {
   readonly space: SpaceId;
@@ -31,7 +31,8 @@ interface ReviewParts {
   readonly app: AppDefinition;
   readonly rows: Reader;
   readonly recovered: RecoveredRow | undefined;
-  readonly repeats: Pick<Repeats, 'hasAllUpTo' | 'proves' | 'reissuedOutcomes'>;
+  readonly repeats:
+    Pick<Repeats, 'hasAllUpTo' | 'proves' | 'provesOnlyItself' | 'reissuedOutcomes'>;
   readonly nextCsn: () => number;
 }
 
@@ -76,12 +77,16 @@ export class Review {
     // A copy of a device may have used the number of an update that the author had seen. Then
     // nobody waits for that update, although it can still come.
     const named = this.#unprovedIn(update);
-    const unproved = furthest([...this.#inherited(update), ...named]);
+    const preceding = this.#beforeReissuedIn(update);
+    const missing = furthest([...this.#inherited(update, 'missing'), ...named]);
+    const beforeReissued = furthest([...this.#inherited(update, 'beforeReissued'), ...preceding]);
+    const unproved = furthest([...missing, ...beforeReissued]);
     const decision = this.#compared(update, { isEarly, unproved }, given, now);
-    const isNews = (formerly ? unproved : named).length > 0;
+    const isNews = (formerly ? unproved : [...named, ...preceding]).length > 0;
     if (!isNews || !isOfKey(id.replica) || given.isUnentitled === true) return decision;
     const csn = this.#parts.nextCsn();
-    return adding(decision, this.#overtaken.bequeathing(id.replica, unproved, csn, now));
+    const doubts = { missing, beforeReissued };
+    return adding(decision, this.#overtaken.bequeathing(id.replica, doubts, csn, now));
   }
 
   /**
@@ -92,7 +97,8 @@ export class Review {
     if (needed.replica === update.id.replica) return false;
     const includesNeeded = ([replica, seq]: Position): boolean =>
       replica === needed.replica && seq >= needed.seq;
-    if ([...this.#inherited(update), ...this.#unprovedIn(update)].some(includesNeeded)) return true;
+    const missing = [...this.#inherited(update, 'missing'), ...this.#unprovedIn(update)];
+    if (missing.some(includesNeeded)) return true;
     const { seen = [] } = update.context;
     const wasPending = seen.some(({ replica, seq }) => includesNeeded([replica, seq]));
     return wasPending && this.#parts.repeats.reissuedOutcomes(needed)
@@ -110,10 +116,26 @@ export class Review {
       .map(({ replica, seq }) => [replica, seq]);
   }
 
+  /** `seen` names only the last of a replica's updates, which stands for those before it. */
+  #beforeReissuedIn({ context: { seen = [] } }: Update): Position[] {
+    return seen.filter((one) => one.seq > 1 && this.#parts.repeats.provesOnlyItself(one))
+      .map(({ replica, seq }) => [replica, seq - 1]);
+  }
+
+  /**
+   * A device that takes over some updates of a file can send them ahead of their author's earlier
+   * ones. In a recovery, the place of an update says what it follows.
+   */
+  #missingOfAuthor(update: Update): Position[] {
+    const { formerly, context: { isUnsure, was } } = asClaimed(update);
+    if (formerly === undefined || isUnsure !== true || was !== undefined) return [];
+    return this.#missingIn({ [formerly.replica]: formerly.seq - 1 });
+  }
+
   /** The context of a reissued update is newer than what its author knew. */
-  #inherited({ id, formerly, context: { csn } }: Update): Position[] {
+  #inherited({ id, formerly, context: { csn } }: Update, doubt: keyof Doubts): Position[] {
     return (formerly ? [id, formerly] : [id]).filter(({ replica }) => isOfKey(replica))
-      .flatMap(({ replica }) => this.#overtaken.inherited(replica, formerly ? 0 : csn));
+      .flatMap(({ replica }) => this.#overtaken.inherited(replica, formerly ? 0 : csn, doubt));
   }
 
   #compared<N extends Named>(
@@ -151,7 +173,10 @@ export class Review {
     const { awaited, lost, was } = update.context;
     const { nextCsn, space } = this.#parts;
     const places = this.#placesOf(update);
-    const missing = furthest([...this.#missingIn(lost), ...this.#missingIn(awaited), ...unproved]);
+    const missing = furthest([
+      ...this.#missingIn(lost), ...this.#missingIn(awaited), ...this.#missingOfAuthor(update),
+      ...unproved,
+    ]);
     const skipping = this.#overtaken.skipping([...missing, ...this.#gaps(places)], nextCsn(), now);
     // The edits of a text name their characters, so their order never matters to a reader.
     if (given.outcome.kind === 'rejected' || this.#isText(update)) return adding(given, skipping);

@@ -52,10 +52,11 @@ export interface Context {
    */
   readonly awaited?: VersionVector | undefined;
   /**
-   * For each other device, the first id and the time of the last pending update that the author had
-   * seen, from a peer or a file. A number alone is not enough, because a copy may use it too. Only
-   * the first update that follows a signed one names it. A needed update that was reissued is also
-   * listed under its new id, with the first one in `formerly`. Commits leave it out.
+   * The pending updates that the author had seen, from a peer or a file: the first id and the time
+   * of the last one in each run of consecutive ids. A number alone is not enough, because a copy
+   * may use it too. Only the first update that follows a signed one names it. A needed update that
+   * was reissued is also listed under its new id, with the first one in `formerly`. Commits leave
+   * it out.
    */
   readonly seen?: readonly (UpdateId & Pick<Update, 'at' | 'formerly'>)[] | undefined;
   /**

@@ -1,8 +1,8 @@
 /** A long queue drains in linear time only if commits leave the rest of the log alone. */
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { defineApp, mutation, OUTCOME_TABLE, table, unchecked } from '../../model/index.js';
 import type { Update } from '../../protocol/index.js';
-import { committed, foreign, OneSpace } from '../testing/one-space.js';
+import { committed, foreign, OneSpace, replicaId } from '../testing/one-space.js';
 import { LogEntry, TentativeLog } from './log.js';
 
 const tables = { item: table<{ id: string }>()({ key: 'id' }) };
@@ -102,4 +102,31 @@ test('a sequence number that is used again does not inherit the stage of its for
   const again = add(3);
   expect(log.through('saved')).toEqual({ me: 2 });
   expect(log.lacking('saved', again.update.id)).toEqual([again]);
+});
+
+describe('the updates of another device that a context names', () => {
+  const replica = replicaId('r');
+
+  /** The device has made three updates, and then taken over two that its copy has made. */
+  function logWithUpdatesOfCopy() {
+    const originals = [1, 2, 3].map((seq) => ({ ...foreign(['r', seq, seq], ['put', seq]), at: 10 }));
+    const adopted = [4, 5].map((seq) =>
+      ({ ...foreign(['r', seq, seq], ['put', seq]), at: 20, formerly: { replica, seq: seq - 3 } }));
+    const log = new TentativeLog();
+    log.insert([...originals, ...adopted].map((update) => new LogEntry(update, false, null)));
+    return log;
+  }
+
+  test('include the last one of each run of first IDs', () => {
+    const seen = logWithUpdatesOfCopy().ofOthers()?.seen;
+    expect(seen).toEqual([{ replica, seq: 2, at: 20 }, { replica, seq: 3, at: 10 }]);
+  });
+
+  test('are those that remain after the last ones were dropped', () => {
+    const log = logWithUpdatesOfCopy();
+    expect(log.ofOthers()?.seen).toContainEqual({ replica, seq: 2, at: 20 });
+    for (const entry of log.from({ replica, seq: 4 }).reverse()) log.remove(entry);
+    log.compact();
+    expect(log.ofOthers()?.seen).toEqual([{ replica, seq: 3, at: 10 }]);
+  });
 });

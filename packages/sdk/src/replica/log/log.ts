@@ -186,8 +186,7 @@ class Held {
   signed = 0;
   /** The contexts of our updates have named updates up to this number. */
   named = 0;
-  /** The last of these updates by its first id, for each replica id under which some were made. */
-  readonly firstIds = new Map<ReplicaId, SeenUpdate>();
+  #firstIds: readonly SeenUpdate[] | undefined;
   /** The last results of `through`. */
   readonly #through = { saved: 0, shared: 0 };
 
@@ -198,6 +197,23 @@ class Held {
 
   get(seq: number): LogEntry | undefined {
     return this.entries.get(seq);
+  }
+
+  /**
+   * Names the updates of other devices by the last one of each run of consecutive first ids. An
+   * update can't stand for an earlier run, which may come from a copy of its device.
+   */
+  get firstIds(): readonly SeenUpdate[] {
+    if (this.#firstIds) return this.#firstIds;
+    const last = new Map<ReplicaId, SeenUpdate>();
+    const earlier: SeenUpdate[] = [];
+    for (const { own, firstId, update: { at } } of this.entries.values()) {
+      if (own) continue;
+      const before = last.get(firstId.replica);
+      if (before && before.seq + 1 !== firstId.seq) earlier.push(before);
+      last.set(firstId.replica, { ...firstId, at });
+    }
+    return this.#firstIds = [...last.values(), ...earlier];
   }
 
   /** The last update that has reached the stage together with all earlier ones. 0: none. */
@@ -223,14 +239,14 @@ class Held {
     const { seq } = entry.update.id;
     invariant(seq > this.last, explain('updates of a replica come in sequence'));
     this.entries.set(seq, entry);
-    const { firstId, update: { at } } = entry;
-    if (!entry.own) this.firstIds.set(firstId.replica, { ...firstId, at });
+    this.#firstIds = undefined;
     this.last = seq;
   }
 
   /** Removes the first update or the last one. */
   remove(seq: number): void {
     this.entries.delete(seq);
+    this.#firstIds = undefined;
     // The updates just before the last one may be missing, too.
     while (this.entries.size > 0 && !this.entries.has(this.last)) this.last -= 1;
     this.released = Math.min(this.released, this.last);
@@ -452,11 +468,11 @@ export class TentativeLog {
       held.get(held.last)?.own === false && held.named < held.last);
     if (unnamed.length === 0) return undefined;
     const lastOf = (all: typeof unnamed): SeenUpdate[] =>
-      all.flatMap(([, { firstIds }]) => [...firstIds.values()]).slice(0, awaitedMax);
+      all.flatMap(([, { firstIds }]) => firstIds).slice(0, awaitedMax);
     const seen = lastOf(unnamed);
     const notBrought = unnamed.filter(([, held]) => held.get(held.last)?.isAwaited === false);
     const areInVector = notBrought.every(([replica, { signed, last, firstIds }]) =>
-      signed === last && firstIds.size === 1 && firstIds.has(replica));
+      signed === last && firstIds.every((first) => first.replica === replica));
     if (areInVector) return { seen };
     return { awaited: highest(lastOf(notBrought).map(({ replica, seq }) => [replica, seq])), seen };
   }

@@ -65,15 +65,21 @@ export class Repeats {
 
   /** True only if this very update is known to be committed, and not just one with its id. */
   proves(seen: SeenUpdate): boolean {
-    const { replica, seq, at, formerly } = seen;
+    const { at, formerly } = seen;
     if (formerly !== undefined) {
       return [formerly, standInFor(formerly)]
         .some((first) => this.#reissued.hasUnder(seen, first, at));
     }
-    const last = this.#parts.ledger.newestOf(replica);
-    return (last?.seq === seq && last.madeAt === at)
-      || [seen, standInFor(seen)].some((first) => this.#reissued.has(first, at))
-      || this.#reissued.hasOriginal(seen, at);
+    return this.#hasUnderFirstId(seen)
+      || [seen, standInFor(seen)].some((first) => this.#reissued.has(first, at));
+  }
+
+  /**
+   * True if this very update is committed, but only under a new id. That says nothing about the
+   * updates before it, because they may still come, and a copy may have used their numbers.
+   */
+  provesOnlyItself(seen: SeenUpdate): boolean {
+    return seen.formerly === undefined && !this.#hasUnderFirstId(seen) && this.proves(seen);
   }
 
   /** The outcomes of the updates that its owner has committed with this first id and a new one. */
@@ -122,6 +128,13 @@ export class Repeats {
     if (first === undefined || !this.#isUsed(first)) return false;
     if (hasWorkId(update) || this.#isRuledOutBySender(update)) return false;
     return !this.#isUsedByAnotherUpdate(first, update, user);
+  }
+
+  #hasUnderFirstId(seen: SeenUpdate): boolean {
+    const { replica, seq, at } = seen;
+    const last = this.#parts.ledger.newestOf(replica);
+    return (last?.seq === seq && last.madeAt === at)
+      || this.#reissued.hasUnder(seen, seen, at) || this.#reissued.hasOriginal(seen, at);
   }
 
   #isUsed({ replica, seq }: UpdateId): boolean {

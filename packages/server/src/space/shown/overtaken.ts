@@ -35,8 +35,17 @@ type Skipped = {
 /** For each source, how far the updates that have read or written a row had seen it. */
 type Used = Partial<Record<'read' | 'written', Readonly<Record<string, number>>>>;
 
-/** The updates that a replica's commit `csn` has run without. */
-type Behind = { readonly csn: number; readonly missing: Readonly<Record<string, number>> };
+/** Why updates that an author had seen may still come. */
+export interface Doubts {
+  /** The last of them is not known to be committed. */
+  readonly missing: readonly Position[];
+  /** The update after them is committed, but under a new id. */
+  readonly beforeReissued: readonly Position[];
+}
+
+/** The updates that a replica's commit `csn` may have run without. */
+type Behind = { readonly csn: number }
+  & Readonly<Partial<Record<keyof Doubts, Readonly<Record<string, number>>>>>;
 
 export class Overtaken {
   readonly #rows: Reader;
@@ -71,15 +80,17 @@ export class Overtaken {
    * A replica names a peer's update only once, so its later updates run without that one too. That
    * ends when it knows the commit that has named it, and with it the fate of the peer's update.
    */
-  inherited(replica: string, knownCsn: number): Position[] {
+  inherited(replica: string, knownCsn: number, doubt: keyof Doubts): Position[] {
     // reason: only `bequeathing` writes this row.
     const row = remembered(this.#rows, behindId(replica)) as Behind | undefined;
-    return row === undefined || row.csn <= knownCsn ? [] : Object.entries(row.missing);
+    return row === undefined || row.csn <= knownCsn ? [] : Object.entries(row[doubt] ?? {});
   }
 
   /** The rows for `inherited`, if the commit `csn` of `replica` lacks these updates. */
-  bequeathing(replica: string, missing: readonly Position[], csn: number, now: number): Effect[] {
-    const row: Behind = { csn, missing: Object.fromEntries(missing.slice(-limits.awaitedMax)) };
+  bequeathing(replica: string, doubts: Doubts, csn: number, now: number): Effect[] {
+    const missing = Object.fromEntries(doubts.missing.slice(-limits.awaitedMax));
+    const beforeReissued = Object.fromEntries(doubts.beforeReissued.slice(-limits.awaitedMax));
+    const row: Behind = { csn, missing, beforeReissued };
     return [...remembering(this.#rows, behindId(replica), now, row)];
   }
 
