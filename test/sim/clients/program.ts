@@ -772,8 +772,10 @@ export class SimProgram implements Viewer, Customer {
   #follow({ name: space, replica }: OpenSpace, receipt: Receipt): void {
     const { setting } = this.#parts;
     const first = updateKey(replica.insides.state.held(receipt.id)?.firstId ?? receipt.id);
-    let noted: string | undefined;
-    let isSaved = false;
+    const key = updateKey(receipt.id);
+    // An update that was saved before a restart may be `shared` already when its space opens.
+    let isSaved = this.saved.get(key) === space;
+    let noted = isSaved ? key : undefined;
     const note = (): void => {
       if (noted !== undefined && noted !== updateKey(receipt.id)) this.saved.delete(noted);
       // An update may be sent before it is saved, because the disk is full or because it came from
