@@ -796,6 +796,8 @@ export function checkNeeds(truth: Truth): void {
     const code = outcome.kind === 'rejected' ? outcome.code : '';
     // These rejections come before the server looks at what an update needs.
     if (isUnentitled(entry) || isInDoubt(entry)) continue;
+    // `checkRetries` verifies the reason for this one.
+    if (code === 'already-retried' && needs?.undoes === undefined) continue;
     if (isForDeleted(entry) || isOfCopy(entry) || code === 'forbidden' || code === 'overtaken') continue;
     // An answer may depend on an update of another space (authors.ts).
     if (body?.name === 'answer') continue;

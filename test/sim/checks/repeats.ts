@@ -30,7 +30,7 @@ export function countRequests(truth: Truth, tally: Tally): void {
  */
 export function isRepeatOf(earlier: readonly CommitEntry[], entry: CommitEntry): boolean {
   return isIdle(entry) && earlier.some((first) => first.csn < entry.csn
-    && first.user === entry.user && (repeats(first, entry) || isRefusedFor(first, entry)));
+    && first.user === entry.user && (repeats(first, entry) || isRefusedFor(first, entry) || isDisplacedBy(first, entry)));
 }
 
 const repeats = (first: CommitEntry, again: CommitEntry): boolean =>
@@ -46,6 +46,16 @@ function isRefusedFor(retry: CommitEntry, again: CommitEntry): boolean {
   const { undoes, retries } = again.body?.needs ?? {};
   if (undoes !== undefined) return isIdle(retry) && updateKey(undoes) === updateKey(retry.id);
   return isSameRequest(retry, again) && (retried.argsHash === 0 || retried.argsHash !== retries?.argsHash);
+}
+
+/** True if `first` has taken effect, and one of the two is a retry that replaces the other. */
+const isDisplacedBy = (first: CommitEntry, again: CommitEntry): boolean =>
+  isAlreadyRetried(again) && first.outcome.kind !== 'rejected' && (replaces(first, again) || replaces(again, first));
+
+function replaces(retry: CommitEntry, { id, body }: CommitEntry): boolean {
+  const retried = retry.body?.needs?.retries;
+  if (retried === undefined || retried.hasRun === true || retried.at !== body?.at) return false;
+  return updateKey(standInFor(retried)) === updateKey(standInFor(body.formerly ?? id));
 }
 
 /** True for two copies of one update, two undos of one update, or two retries of one conflict. */
