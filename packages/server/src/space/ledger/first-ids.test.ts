@@ -87,7 +87,7 @@ test('the rows stay bounded, and an update whose row is gone is left to its auth
 
 describe('the retry of a conflict', () => {
   const ALREADY_RETRIED = { kind: 'rejected', code: 'already-retried' };
-  const retryOf = (at: number, changed?: { argsHash: number }): Partial<Update> =>
+  const retryOf = (at: number, changed?: { argsHash?: number; hasRun?: boolean }): Partial<Update> =>
     ({ needs: { policy: 'reject', seqs: {}, retries: { replica: replicaOf('laptop'), seq: 1, at, ...changed } } });
 
   test.each([
@@ -102,6 +102,45 @@ describe('the retry of a conflict', () => {
     expect(send(server, 'b', [retryOf(6)])).toEqual([APPLIED, true]);
     expect(send(server, 'c', [retryOf(5)], 'bob')).toEqual([APPLIED, true]);
   });
+
+  describe.each([
+    ['at once', (server: TestServer) => server],
+    ['after a restart', (server: TestServer) => server.restarted()],
+    ['once the first commit is gone', muchLater],
+  ])('and an original whose rejection a restore has lost, %s', (_when, later) => {
+    function after(first: Partial<Update>): TestServer {
+      const server = newServer();
+      expect(send(server, 'tab', [first])).toEqual([APPLIED, true]);
+      return later(server);
+    }
+
+    test('take effect once if the retry comes first', () => {
+      expect(send(after(retryOf(5)), 'phone', [ofLaptop()])).toEqual([ALREADY_RETRIED, false]);
+      expect(send(after(retryOf(5, { argsHash: 1 })), 'laptop')).toEqual([ALREADY_RETRIED, false]);
+    });
+
+    test('take effect once if the original comes first', () => {
+      const server = after(ofLaptop());
+      expect(send(server, 'a', [{ ...retryOf(5), at: 9 }])).toEqual([ALREADY_RETRIED, false]);
+      expect(send(server, 'b', [retryOf(5, { argsHash: 1 })])).toEqual([ALREADY_RETRIED, false]);
+    });
+
+    test('both run if they differ in their time or user, or if the retry is an addition', () => {
+      const server = after(retryOf(5));
+      expect(send(server, 'a', [{ ...ofLaptop(), at: 6 }])).toEqual([APPLIED, true]);
+      expect(send(server, 'b', [ofLaptop()], 'bob')).toEqual([APPLIED, true]);
+      const addition = retryOf(5, { hasRun: true });
+      expect(send(after(addition), 'c', [ofLaptop()])).toEqual([APPLIED, true]);
+      expect(send(after(ofLaptop()), 'd', [addition])).toEqual([APPLIED, true]);
+    });
+  });
+
+  test('leaves a late original to its author once its own rows are gone', () => {
+    const server = newServer();
+    const others = Array.from({ length: UNDOS_MAX }, (_, at) => retryOf(6 + at));
+    send(server, 'tab', [retryOf(5), ...others]);
+    expect(send(muchLater(server), 'phone', [ofLaptop()])).toEqual([IN_DOUBT, false]);
+  }, 120_000);
 
   test('shows no hash of the arguments in a commit that withholds them', () => {
     const server = newServer();

@@ -19,7 +19,7 @@ import type {
   CommitEntry, Effect, KeyText, Outcome, ReplicaId, Row, Update, UpdateId,
 } from '@oxbow/sdk/protocol';
 import {
-  identitiesOf, UNDO_PREFIX, verdictsOf, type Identity, type Verdict,
+  identitiesOf, replacementOf, UNDO_PREFIX, verdictsOf, type Identity, type Verdict,
 } from './follow-ups.js';
 
 /** Beyond either limit, an update that may be a repeat is rejected with `maybe-applied`. */
@@ -77,6 +77,11 @@ export class FirstIds {
     return undefined;
   }
 
+  /** Like `Reissued.hasFollowUp`, for one that was committed long ago. */
+  hasFollowUp(identity: Identity, user: string | null): boolean {
+    return this.#storedOutcome(identity, user) !== undefined;
+  }
+
   #storedOutcome(identity: Identity, user: string | null): Outcome | undefined {
     const { replica } = identity.first;
     // Older versions wrote rows without `first`, and only for replicas with peers.
@@ -84,10 +89,12 @@ export class FirstIds {
     return outcomeIn(this.#tables, rowIdOf(identity, user))?.outcome;
   }
 
-  /** True if the update may be one of those whose rows were deleted. */
+  /** True if the update may be one of those whose rows were deleted, or replaced by one. */
   mayHaveForgotten(update: Update, user: string | null): boolean {
     const { id, formerly: first = id, at, name, needs, context } = update;
     if (this.#summaryAbout({ first, at, name }, user) !== undefined) return true;
+    const replacement = replacementOf(update);
+    if (replacement !== undefined) return this.#summaryAbout(replacement, user) !== undefined;
     const [followUp] = identitiesOf(needs);
     const undos = followUp && this.#summaryAbout(followUp, user);
     // An author who has seen the result of the other undos really wants this one.

@@ -3,6 +3,9 @@
  * retries are called follow-ups here. Each has an identity that is derived from the update which it
  * follows up, and its commit decides the outcome of all later ones with that identity. reissued.ts
  * and first-ids.ts remember these outcomes.
+ *
+ * A retry also competes with the update that it replaces. If a restore loses the rejection of that
+ * update, a tab that never heard of the rejection sends the update again.
  */
 import type { CommitEntry, Needs, Outcome, ReplicaId, Update, UpdateId } from '@oxbow/sdk/protocol';
 import { TRANSACTED_TABLE } from '@oxbow/sdk/several-spaces';
@@ -10,7 +13,8 @@ import { TRANSACTED_TABLE } from '@oxbow/sdk/several-spaces';
 export const UNDO_PREFIX = 'undo of ';
 /** It begins like an undo, so that older versions put its row in the same list. */
 const RETRY_PREFIX = `${UNDO_PREFIX}the conflict of `;
-const ALREADY_RETRIED: Outcome = { kind: 'rejected', code: 'already-retried' };
+const INSTEAD = 'instead';
+export const ALREADY_RETRIED: Outcome = { kind: 'rejected', code: 'already-retried' };
 
 /** What all copies of one request have in common, apart from their user. */
 export interface Identity extends Pick<Update, 'at' | 'name'> {
@@ -29,8 +33,22 @@ export function identitiesOf(needs: Needs | undefined): readonly Identity[] {
   if (needs?.retries === undefined) return [];
   const { hasRun, argsHash = 'unchanged' } = needs.retries;
   const conflict = identityUnder(RETRY_PREFIX, needs.retries, needs.retries.at);
-  const name = hasRun ? 'in addition' : 'instead';
+  const name = hasRun ? 'in addition' : INSTEAD;
   return [{ ...conflict, name: `${name}, arguments ${argsHash}` }, { ...conflict, name }];
+}
+
+/** The identity of all retries that replace this update. A follow-up has `identitiesOf` instead. */
+export function replacementOf({ id, formerly = id, at, needs }: Update): Identity | undefined {
+  if (needs?.undoes ?? needs?.retries) return undefined;
+  return { ...identityUnder(RETRY_PREFIX, formerly, at), name: INSTEAD };
+}
+
+/** If the update is a retry that replaces another one, returns what a copy of that would be. */
+export function replacedBy(update: Update): Update | undefined {
+  const retries = update.needs?.retries;
+  if (retries === undefined || retries.hasRun) return undefined;
+  const { replica, seq, at } = retries;
+  return { ...update, formerly: { replica, seq }, at, needs: undefined };
 }
 
 /** What a commit decides for later follow-ups. After a rejected one, the user may try again. */

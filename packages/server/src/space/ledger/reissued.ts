@@ -120,6 +120,12 @@ export class Reissued {
     return first && told(first);
   }
 
+  /** True if this user has committed a follow-up with this identity, which was not rejected. */
+  hasFollowUp(identity: Identity, user: string | null): boolean {
+    if (this.#settled.isEmpty) return false;
+    return this.#settled.of(followUpKey(identity)).some((one) => one.user === user);
+  }
+
   #originalsOf(id: UpdateId): readonly Settled[] {
     if (id.seq > this.#config.executedSeq(id.replica)) return [];
     if (this.#originals === undefined) {

@@ -8,6 +8,7 @@ import { wasCommitted, type SeenUpdate } from '@oxbow/sdk/internal';
 import type { CommitEntry, Outcome, ReplicaId, Update, UpdateId } from '@oxbow/sdk/protocol';
 import { TRANSACT } from '@oxbow/sdk/several-spaces';
 import type { FirstIds } from './first-ids.js';
+import { ALREADY_RETRIED, replacedBy, replacementOf } from './follow-ups.js';
 import type { Ledger } from './ledger.js';
 import { Reissued, type ReissuedConfig } from './reissued.js';
 import { standInFor, twinOf } from './unproved-ids.js';
@@ -29,6 +30,7 @@ export interface RepeatsParts extends Omit<ReissuedConfig, 'executedSeq'> {
 
 const NONE: Earlier = { kind: 'none' };
 const UNSURE: Earlier = { kind: 'unsure' };
+const RIVALLED: Earlier = { kind: 'committed', outcome: ALREADY_RETRIED };
 
 export class Repeats {
   readonly #parts: Omit<RepeatsParts, 'stored'>;
@@ -55,7 +57,9 @@ export class Repeats {
     const outcome = this.#outcomeOf(update, user) ?? (twin && this.#outcomeOf(twin, user));
     if (outcome !== undefined) return { kind: 'committed', outcome };
     const isUnsure = this.#mayBeRepeat(update, user) || (twin && this.#mayBeRepeat(twin, user));
-    return isUnsure ? UNSURE : NONE;
+    if (isUnsure) return UNSURE;
+    const isReplaced = this.#isReplaced(update, user) || (twin && this.#isReplaced(twin, user));
+    return isReplaced || this.#hasOriginalRun(update, user) ? RIVALLED : NONE;
   }
 
   /** True if the update that had this id first is committed. `at` is its time, if that is known. */
@@ -120,6 +124,22 @@ export class Repeats {
 
   #outcomeOf(update: Update, user: string | null): Outcome | undefined {
     return this.#reissued.outcomeOf(update, user) ?? this.#parts.firstIds.outcomeOf(update, user);
+  }
+
+  /** True if a retry has taken effect in place of this update. */
+  #isReplaced(update: Update, user: string | null): boolean {
+    const retry = replacementOf(update);
+    if (retry === undefined) return false;
+    return this.#reissued.hasFollowUp(retry, user) || this.#parts.firstIds.hasFollowUp(retry, user);
+  }
+
+  /** True for a retry if the update that it should replace has taken effect after all. */
+  #hasOriginalRun(retry: Update, user: string | null): boolean {
+    const original = replacedBy(retry);
+    if (original === undefined) return false;
+    const twin = twinOf(original);
+    const outcome = this.#outcomeOf(original, user) ?? (twin && this.#outcomeOf(twin, user));
+    return outcome !== undefined && outcome.kind !== 'rejected';
   }
 
   #mayBeRepeat(update: Update, user: string | null): boolean {
