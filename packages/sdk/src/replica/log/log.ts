@@ -170,6 +170,19 @@ function sameEffects(a: readonly Effect[], b: readonly Effect[]): boolean {
   });
 }
 
+/** The ends of the runs of consecutive first ids: the last one of each replica, and the others. */
+interface Runs {
+  readonly last: Map<ReplicaId, SeenUpdate>;
+  readonly earlier: SeenUpdate[];
+}
+
+function extendRuns({ last, earlier }: Runs, { own, firstId, update: { at } }: LogEntry): void {
+  if (own) return;
+  const before = last.get(firstId.replica);
+  if (before && before.seq + 1 !== firstId.seq) earlier.push(before);
+  last.set(firstId.replica, { ...firstId, at });
+}
+
 /**
  * The updates of one replica that are in the log. Their sequence numbers have no gaps, unless the
  * disk was damaged.
@@ -186,7 +199,8 @@ class Held {
   signed = 0;
   /** The contexts of our updates have named updates up to this number. */
   named = 0;
-  #firstIds: readonly SeenUpdate[] | undefined;
+  /** Made when `firstIds` is first read, and again after an update has left. */
+  #runs: Runs | undefined;
   /** The last results of `through`. */
   readonly #through = { saved: 0, shared: 0 };
 
@@ -204,16 +218,11 @@ class Held {
    * update can't stand for an earlier run, which may come from a copy of its device.
    */
   get firstIds(): readonly SeenUpdate[] {
-    if (this.#firstIds) return this.#firstIds;
-    const last = new Map<ReplicaId, SeenUpdate>();
-    const earlier: SeenUpdate[] = [];
-    for (const { own, firstId, update: { at } } of this.entries.values()) {
-      if (own) continue;
-      const before = last.get(firstId.replica);
-      if (before && before.seq + 1 !== firstId.seq) earlier.push(before);
-      last.set(firstId.replica, { ...firstId, at });
+    if (this.#runs === undefined) {
+      this.#runs = { last: new Map(), earlier: [] };
+      for (const entry of this.entries.values()) extendRuns(this.#runs, entry);
     }
-    return this.#firstIds = [...last.values(), ...earlier];
+    return [...this.#runs.last.values(), ...this.#runs.earlier.slice(0, awaitedMax)];
   }
 
   /** The last update that has reached the stage together with all earlier ones. 0: none. */
@@ -239,14 +248,14 @@ class Held {
     const { seq } = entry.update.id;
     invariant(seq > this.last, explain('updates of a replica come in sequence'));
     this.entries.set(seq, entry);
-    this.#firstIds = undefined;
+    if (this.#runs) extendRuns(this.#runs, entry);
     this.last = seq;
   }
 
   /** Removes the first update or the last one. */
   remove(seq: number): void {
     this.entries.delete(seq);
-    this.#firstIds = undefined;
+    this.#runs = undefined;
     // The updates just before the last one may be missing, too.
     while (this.entries.size > 0 && !this.entries.has(this.last)) this.last -= 1;
     this.released = Math.min(this.released, this.last);
