@@ -620,11 +620,20 @@ export function checkRolledBack(
     // If the second undo was lost in turn, the user must hear of that one instead.
     const later = truth.formers.slice(0, Math.max(0, truth.formers.findIndex((each) => each.truth.get(key))))
       .flatMap((each) => (each.truth.issuedAnew(key) ? [] : each.truth));
-    const isUndoneAgain = undoes !== undefined && [...later, truth].some((each) => each.isUndone(undoes));
+    const isUndoneAgain = undoes !== undefined && [...later, truth].some((each) =>
+      [undoes, ...repeatsOf(undoes, truth, each)].some((id) => each.isUndone(id)));
     return former?.outcome.kind !== 'rejected' && !isUndoneAgain;
   });
   must(missing.length <= counted, 'users hear what a restored server has forgotten', () =>
     `of ${missing.join(', ')} only ${counted} were reported at ${[...saved.values()][0]}`);
+}
+
+/** The new ids under which `history` has an update that a former history of `truth` had as `id`. */
+function repeatsOf(id: UpdateId, truth: Truth, history: Truth): UpdateId[] {
+  const lost = truth.formers.flatMap((each) => each.truth.get(updateKey(id)) ?? []);
+  const isRepeat = (entry: CommitEntry): boolean =>
+    lost.some((one) => firstIdOf(one) === firstIdOf(entry) && one.body?.at === entry.body?.at);
+  return history.entries.filter(isRepeat).map((entry) => entry.id);
 }
 
 export type RowsByTable = Readonly<Record<string, readonly (readonly [key: string, row: unknown])[]>>;
