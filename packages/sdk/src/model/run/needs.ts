@@ -68,6 +68,12 @@ export function* neededBy({ seqs }: Needs): Generator<UpdateId, void, undefined>
   }
 }
 
+/** The same dependencies, and this update. */
+export function needing(needs: Needs, { replica, seq }: UpdateId): Needs {
+  const all = new Set(needs.seqs[replica]).add(seq);
+  return { ...needs, seqs: { ...needs.seqs, [replica]: [...all].sort((a, b) => a - b) } };
+}
+
 interface RefusalsConfig {
   /**
    * The last settled update of each replica at the moment when the `Refusals` object is created.

@@ -4,6 +4,7 @@
  * `formerly`. By that id the server recognises it, and does not apply it twice.
  */
 import { neededBy } from '../../model/index.js';
+import { needing } from '../../model/run/needs.js';
 import { awaitedMax } from '../../protocol/data/limits.js';
 import { explain } from '../../protocol/data/explain.js';
 import { byReplica, highest, invariant, isTabOf, updateKey } from '../../protocol/index.js';
@@ -155,7 +156,8 @@ export function reissued(
       id: { replica: state.ids.replica, seq: state.nextSeq }, lamport: state.nextLamport,
       context, name, version, args, at, app,
       ...(formerly && { formerly }),
-      ...(needs && { needs: needsAfter(needs, newIds) }), ...(order && { order }),
+      ...(needs && { needs: withLostUndone(needsAfter(needs, newIds), state) }),
+      ...(order && { order }),
     };
     state.clock.saw(update.lamport);
     state.nextSeq += 1;
@@ -229,6 +231,13 @@ export function dated(update: Update, { space, at }: { space: string; at: number
   const { context } = update;
   if (at === 0) return update;
   return { ...update, context: { ...context, dates: { [space]: at, ...context.dates } } };
+}
+
+/** An undo must not run without its update, so it depends on one that a restore has lost. */
+function withLostUndone(needs: Needs, { conflicts }: Issuer): Needs {
+  const { undoes } = needs;
+  const isMissing = undoes && conflicts.get(undoes)?.outcome.kind === 'rolled-back';
+  return isMissing ? needing(needs, undoes) : needs;
 }
 
 /** The same dependencies, after some of the updates got new ids. */

@@ -4,6 +4,7 @@
  * anyway, because the answer is rarely needed.
  */
 import { neededBy } from '../../model/index.js';
+import { needing } from '../../model/run/needs.js';
 import type { ReadSet } from '../../model/index.js';
 import { OxbowError, updateKey } from '../../protocol/index.js';
 import { explain } from '../../protocol/data/explain.js';
@@ -78,6 +79,8 @@ export interface Undone {
   readonly id: UpdateId;
   /** Its log entry, if it is not committed yet. */
   readonly entry?: LogEntry;
+  /** True if the server must check that it has applied the update, although there is no `entry`. */
+  readonly isNeeded?: boolean;
 }
 
 /**
@@ -103,6 +106,7 @@ export function needsOf(
   if (undoes === undefined) return { policy, seqs };
   const undoneAs = undoes.entry?.execution.outcome;
   const needs = { policy, seqs, undoes: undoes.id };
+  if (undoes.isNeeded) return needing(needs, undoes.id);
   return undoneAs && undoneAs.kind !== 'applied' ? { ...needs, undoneAs } : needs;
 }
 

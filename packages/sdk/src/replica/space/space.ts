@@ -42,7 +42,7 @@ import { isLost, ownCommits, withoutPlace, withoutRows } from '../identity/own-c
 import { spaceDeletedError } from '../identity/rolled-back.js';
 import { OwnStages } from './stages.js';
 import { SpaceState, type StateConfig } from './state.js';
-import { checkUndo, takeBack } from './taking-back.js';
+import { checkUndo, takeBack, undoneAgain } from './taking-back.js';
 import type { SpaceInsides } from './space-insides.js';
 import { checkedEntry, mustHaveRoom, noteFailedRow, noteNeeds, type Call } from './writing.js';
 
@@ -338,10 +338,15 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     // The server recognizes a second retry by `formerly`, `undoes` or `retries`.
     const retries = { ...requestOf(record), ...(!isSame && { argsHash: hashOfRow({ again }) }) };
     const receipt = this.mutate(name, again, at, {
-      formerly, lostAt: record.at, undoes: undoes && { id: undoes },
+      formerly, lostAt: record.at,
+      undoes: undoes && undoneAgain(this.#state, this.#present(undoes)),
       retries: undoes ? undefined : retries,
     });
     this.accept(id);
+    // The server recognizes a second undo by the id that it names, so all must name the new one.
+    for (const undo of isSame ? this.#listedUndosOf(id) : []) {
+      this.#settler.putConflict({ ...undo, undoes: receipt.id });
+    }
     return receipt;
   }
 
@@ -752,10 +757,12 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
    * refused.
    */
   #acceptUndosOf(undone: UpdateId): void {
+    for (const { id } of this.#listedUndosOf(undone)) this.accept(id);
+  }
+
+  #listedUndosOf(undone: UpdateId): ConflictRecord[] {
     const key = updateKey(undone);
-    for (const { id, undoes } of this.conflicts()) {
-      if (undoes !== undefined && updateKey(undoes) === key) this.accept(id);
-    }
+    return this.conflicts().filter(({ undoes }) => undoes && updateKey(undoes) === key);
   }
 
   /** The update's present id. It differs from `id` if the update has got a new one. */

@@ -45,6 +45,12 @@ export function takeBack<A extends AppDefinition>(space: TakingBack<A>, id: Upda
   return receipt;
 }
 
+/** What the retry of an undo takes back. By now that update may be lost, or pending again. */
+export function undoneAgain<A extends AppDefinition>(state: SpaceState<A>, id: UpdateId): Undone {
+  const isSettled = id.seq <= state.settledSeq(id.replica);
+  return { id, isNeeded: !isSettled || state.refusals.standingOf(id) === 'refused' };
+}
+
 /** See `SpaceReplica.checkUndo`. */
 export function checkUndo<A extends AppDefinition>(state: SpaceState<A>, id: UpdateId): boolean {
   if (state.undoOf(id) ?? state.undos.doneFor(id)) return true;
