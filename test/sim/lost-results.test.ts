@@ -3,7 +3,7 @@
  * away, to see which losses the check excuses.
  */
 import { describe, expect, test } from 'vitest';
-import type { Update } from '@oxbow/sdk/protocol';
+import type { CommitEntry, Update } from '@oxbow/sdk/protocol';
 import { OneSpace } from '../../packages/sdk/src/replica/testing/one-space.js';
 import { Primary } from '../../packages/sdk/src/replica/testing/primary.js';
 import { shelfApp } from '../../packages/sdk/src/replica/testing/shelf-app.js';
@@ -42,6 +42,18 @@ class Laptop {
   receiveCommits(): void {
     this.one.commit(...this.server.entries.slice(this.one.space.csn));
     this.checks.look(this.#screen);
+  }
+
+  /** The replica has opened the space without the app, so nobody is shown these commits. */
+  receiveUnseen(): void {
+    this.one.commit(...this.server.entries.slice(this.one.space.csn));
+  }
+
+  /** Another tab starts with these commits, because the disk has nothing newer yet. */
+  openTabWith(commits: readonly CommitEntry[]): void {
+    const tab = new OneSpace(shelfApp);
+    tab.commit(...commits);
+    this.checks.look({ ...this.#screen, replica: tab.space, commits });
   }
 
   /** Like the rows in a bundle, these do not tell the outcomes of the updates that they include. */
@@ -153,6 +165,39 @@ describe('a confirmed update that a restore takes away while its device is down'
     laptop.one.write();
     laptop.server.rollBack(0, 'restored');
     laptop.restart();
+    expect(() => laptop.check()).toThrow(/put me\/1 .* is missing/);
+  });
+});
+
+describe('a lost commit that a tab first shows after its conflict was listed', () => {
+  test('is accepted if that conflict reports its loss', () => {
+    const laptop = new Laptop();
+    laptop.put('unseen');
+    laptop.receiveUnseen();
+    const lost = [...laptop.server.entries];
+    laptop.restore();
+    laptop.openTabWith(lost);
+    expect(laptop.check()).toEqual({ examined: 1, excused: {} });
+  });
+
+  test('is not excused by a conflict that only calls its outcome unknown', () => {
+    const laptop = new Laptop();
+    laptop.put('skipped');
+    laptop.one.space.receiveBase(laptop.server.base());
+    const lost = [...laptop.server.entries];
+    laptop.restore();
+    laptop.openTabWith(lost);
+    expect(laptop.one.space.conflicts()).toMatchObject([{ outcome: { kind: 'unknown' } }]);
+    expect(() => laptop.check()).toThrow(/put me\/1 .* is missing/);
+  });
+
+  test('is not excused by the loss of another commit of the same update', () => {
+    const laptop = new Laptop();
+    laptop.put('twice');
+    laptop.receiveUnseen();
+    const later = laptop.server.entries.map((entry) => ({ ...entry, at: entry.at + 1 }));
+    laptop.restore();
+    laptop.openTabWith(later);
     expect(() => laptop.check()).toThrow(/put me\/1 .* is missing/);
   });
 });

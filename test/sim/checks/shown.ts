@@ -201,8 +201,7 @@ export class ShownChecks {
     for (const made of this.#in(space).values()) {
       const final = finals.get(made.name);
       const confirmed = [...made.confirmed.values()].filter(hasApplied);
-      const revoked = [...made.conflicts.values()].flatMap(({ revokes }) => revokes);
-      const entry = confirmed.findLast((one) => !revoked.includes(one) && this.#wholeResultOf(one) !== this.#wholeResultOf(final));
+      const entry = confirmed.findLast((one) => !isRevoked(made, one) && this.#wholeResultOf(one) !== this.#wholeResultOf(final));
       if (entry === undefined) {
         if (confirmed.length > 0) count(coverage[STAYS], undefined);
       } else if (made.isForgotten) count(coverage[STAYS], GONE);
@@ -387,6 +386,17 @@ const firstCommits = (commits: readonly CommitEntry[]): Map<string, CommitEntry>
   new Map(commits.toReversed().map((entry) => [nameIn(entry), entry]));
 
 const isAbout = ({ id, csn }: ConflictRecord, entry: CommitEntry): boolean => csn === entry.csn && updateKey(id) === updateKey(entry.id);
+
+/**
+ * True if a conflict has told the author that this commit is lost. A tab that reads an outdated
+ * disk or was frozen may show the commit only after that conflict, too late for `revokes`.
+ */
+const isRevoked = ({ conflicts }: Made, entry: CommitEntry): boolean =>
+  [...conflicts.values()].some(({ record, revokes }) => revokes.includes(entry) || reportsLossOf(record, entry));
+
+/** The conflict for a lost or doubtful commit has a first id and the date of that commit. */
+const reportsLossOf = ({ id, at, firstId, changed }: ConflictRecord, entry: CommitEntry): boolean =>
+  firstId !== undefined && changed === undefined && at === entry.at && updateKey(id) === updateKey(entry.id);
 
 /**
  * An alternative says nothing about the order. A user who retries a lost update knows that it is
