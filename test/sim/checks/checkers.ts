@@ -200,7 +200,12 @@ export class Truth {
    * one.
    */
   issuedAnew(key: string): CommitEntry | undefined {
-    return this.entries.find((entry) => firstIdOf(entry) === key);
+    return this.allIssuedAnew(key)[0];
+  }
+
+  /** Copies of a replica, or one that lost its last writes, give one id to different updates. */
+  allIssuedAnew(key: string): readonly CommitEntry[] {
+    return this.entries.filter((entry) => firstIdOf(entry) === key);
   }
 
   /**
@@ -610,8 +615,8 @@ export function checkRolledBack(
     const former = truth.formers.map((each) => each.truth.get(key) ?? each.truth.issuedAnew(key))
       .find((entry) => entry !== undefined);
     // Another device of the user may have imported the update, which is then no longer lost.
-    const again = truth.issuedAnew(key);
-    if (again !== undefined && again.outcome.kind !== 'rejected' && again.body?.at === former?.body?.at) return false;
+    const again = truth.allIssuedAnew(key).filter(({ body }) => body?.at === former?.body?.at);
+    if (again.some(({ outcome }) => outcome.kind !== 'rejected')) return false;
     // The side of a split that stays may have got the update from a peer, under its first id.
     const first = former?.body?.formerly;
     const twin = truth.hasBranches && first !== undefined ? truth.get(updateKey(first)) : undefined;

@@ -138,8 +138,8 @@ function isRefusedAnew(outcome: Outcome, needs: Needs | undefined, truth: Truth)
   if (!isOutdated && !outcome.code.startsWith('dependency-')) return false;
   // reason: a rejection with such a code names the update that it depends on.
   const needed = outcome.detail as unknown as UpdateId;
-  const anew = truth.issuedAnew(updateKey(needed))?.outcome;
-  return isOutdated ? isOutdatedBy(needs, needed, anew) : anew?.kind === 'rejected';
+  return truth.allIssuedAnew(updateKey(needed)).some(({ outcome: anew }) =>
+    (isOutdated ? isOutdatedBy(needs, needed, anew) : anew.kind === 'rejected'));
 }
 
 function mustAgree(where: string, shown: Outcome, replayed: Outcome): void {
