@@ -86,7 +86,7 @@ export function checkViews(
       const isKnown = !isSettled || space.insides.state.refusals.standingOf(of) !== 'unknown';
       const staysAsShown = !isKnown && own && update.needs?.undoes !== undefined;
       if (found?.kind === 'rejected' && !staysAsShown) return 'refused';
-      return isKnown && isOutdatedBy(update.needs, of, found) ? 'changed' : 'stands';
+      return !staysAsShown && isOutdatedBy(update.needs, of, found) ? 'changed' : 'stands';
     };
     // The replica may have forgotten the outcome of the other update, since it does not remember
     // every outcome for ever.
