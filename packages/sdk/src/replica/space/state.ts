@@ -4,14 +4,15 @@
  * of it.
  */
 import { isAboutForm } from '../../model/define/form.js';
-import { freezeValue, Refusals, Tables } from '../../model/index.js';
-import { standingWith } from '../../model/run/needs.js';
+import { freezeValue, OUTCOME_TABLE, outcomeIn, Refusals, Tables } from '../../model/index.js';
+import { APPLIED, standingWith } from '../../model/run/needs.js';
 import { indexesOf } from '../../model/rows/tables.js';
 import { isDroppedHistory, OxbowError, updateKey } from '../../protocol/index.js';
 import type { AppDefinition, Guard, Standing } from '../../model/index.js';
 import type {
-  CommitEntry, Context, LedgerLine, Mark, ReplicaId, Row, SpaceId, Summary, UpdateId,
+  CommitEntry, Context, LedgerLine, Mark, ReplicaId, Row, SpaceId, Summary, Update, UpdateId,
 } from '../../protocol/index.js';
+import { COVERAGE_KEY } from '../../protocol/wire/latest-time.js';
 import type {
   IdentityLoss, SpaceHead, StoredReplicaSpace, StoredTable,
 } from '../disk/changes.js';
@@ -111,6 +112,8 @@ export class SpaceState<A extends AppDefinition> implements Holding {
   user: string | null;
   ledger: Ledger;
   refusals: Refusals;
+  /** The commits whose outcomes the last snapshot has told, which may exceed its coverage row. */
+  baseCoverage: Row | undefined;
   history: string;
   /** True if the server has said that nothing was ever committed. */
   isEmpty = false;
@@ -372,10 +375,34 @@ export class SpaceState<A extends AppDefinition> implements Holding {
     const needs = neededBy?.update.needs;
     if (held && !isAnother) return standingWith(id, held.execution.outcome, needs);
     const standing = this.refusals.standingOf(id, needs);
-    if (standing !== 'unknown' || !neededBy?.own || !needs?.undoes) return standing;
+    if (standing !== 'unknown' || !neededBy) return standing;
+    if (!neededBy.own || !needs?.undoes) {
+      return held ? standing : this.#standingByRows(id, neededBy.update);
+    }
     // The server remembers more outcomes than a device does after a snapshot or a restart. Until it
     // has decided, an undo stays as it was shown, so that no part of its step comes back.
     return neededBy.refusal ?? this.conflicts.get(id) ? 'unknown' : 'stands';
+  }
+
+  /**
+   * Does what the server does when the commit of a needed update is gone. It keeps a row for each
+   * outcome other than `applied` until the author has seen it (model/rows/outcome-row.ts), so only
+   * for the author's own next updates does a missing row prove anything.
+   */
+  #standingByRows(id: UpdateId, { id: waiting, needs, context }: Update): Standing {
+    const { base, log } = this.layers;
+    const seq = this.ledger.seqOf(id.replica);
+    const isSameAuthor = id.replica === waiting.replica;
+    // If an update waits under a settled number, the rows tell what became of a copy's updates.
+    const isCopied = log.get({ ...id, seq }) !== undefined || (isSameAuthor && waiting.seq <= seq);
+    if (id.seq > seq || isCopied) return 'unknown';
+    const outcome = outcomeIn(base, id)?.outcome ?? APPLIED;
+    const covers = ({ since = Infinity, importCsn = since, through = -1 }: Row = {}): boolean =>
+      Math.min(Number(since), Number(importCsn)) <= context.csn
+      && this.kept.after(Number(through), 0, this.csn) !== 'trimmed';
+    const isKnown = outcome.kind !== 'applied' || (isSameAuthor
+      && (covers(this.baseCoverage) || covers(base.row(OUTCOME_TABLE, COVERAGE_KEY))));
+    return isKnown ? standingWith(id, outcome, needs) : 'unknown';
   }
 
   get foreignCount(): number {
