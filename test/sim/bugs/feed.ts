@@ -31,8 +31,8 @@ const bugs: readonly ListedBug[] = [
     breaks: 'backends work once the faults are over',
     faults: { ...BUSY, backends: { ...BUSY.backends, listingMs: 5_000 } },
     file: `${server}/group/heads/head-changes.ts`,
-    find: 'if (pages.get(watch)?.from === listFrom) return;',
-    put: '',
+    find: 'if (pages.get(watch)?.from === listFrom) return;\n    const kept = this.#updatedSlowPage(question, key);',
+    put: 'const kept = undefined;',
   },
   {
     name: 'list-once',

@@ -10,6 +10,8 @@
  *    transactions, but names their spaces.
  * 4. Every question is answered in time, however slow the store is. The next question then waits
  *    for the same read, because a new one would be just as late.
+ * 5. A watch ends with its link, which may be sooner than a slow read. So the leader keeps such a
+ *    page for the next watch, and adds the commits that the journal has got since the read began.
  *
  * The lists of devices (listed-heads.ts) hear of the same commits, and end with the journal.
  */
@@ -73,6 +75,8 @@ interface Journal {
   readonly unread: SpaceId[];
   /** By watch. */
   readonly pages: Map<string, Page>;
+  /** By what was asked of the store, as JSON. */
+  readonly slowPages: Map<string, SlowPage>;
   askedMs: number;
 }
 
@@ -83,6 +87,14 @@ interface Page {
   readonly sinceMs: number;
   /** Set once the store has answered. `found` is undefined if it has failed. */
   read?: { readonly found: NamesFound | undefined; readonly atMs: number };
+}
+
+/** A page whose read took longer than a question waits. */
+interface SlowPage {
+  readonly found: NamesFound;
+  /** The end of the journal when the read began. */
+  readonly told: number;
+  usedMs: number;
 }
 
 interface Question {
@@ -105,9 +117,10 @@ const SLOW_LOG_MS = 60_000;
 const SLOW = 'The store is slow to list the heads of spaces, so new feeds and reports start late. Check the load of ' +
   'the disk or the database.';
 const JOURNAL_MAX = 64 * 1_024;
-/** A journal for which nobody has asked for this long is dropped. */
+/** A journal or a slow page for which nobody has asked for this long is dropped. */
 const UNUSED_MS = 30_000;
 const QUESTIONS_MAX = 4_096;
+const SLOW_PAGES_MAX = 256;
 const CHANGES_PER_ANSWER_MAX = 4_096;
 
 export class HeadChanges {
@@ -197,25 +210,52 @@ export class HeadChanges {
     if (leadership === undefined) return undefined;
     this.#journal ??= {
       name: `${leadership} ${++this.#journals}`, share, dropped: 0, commits: [], unread: [],
-      pages: new Map(), askedMs: turn.elapsedMs,
+      pages: new Map(), slowPages: new Map(), askedMs: turn.elapsedMs,
     };
     return this.#journal;
   }
 
   #list(question: Question, listFrom: string): void {
-    const { ask: { watch, max, ranges: all }, journal: { share, pages } } = question;
+    const { ask: { watch, max, ranges: all }, journal } = question;
+    const { share, pages, slowPages } = journal;
     const { outputs, turn } = this.#parts.node;
     question.awaits = 'store';
     if (share.served.length === 0) return this.#listed(question, { names: [], heads: [] });
+    const ranges = all.filter(({ to }) => to > listFrom)
+      .map(({ from, to }) => ({ from: from > listFrom ? from : listFrom, to }));
+    const key = JSON.stringify({ ranges, max });
     if (pages.get(watch)?.from === listFrom) return;
+    const kept = this.#updatedSlowPage(question, key);
     if (pages.size >= QUESTIONS_MAX) return this.#end(question, undefined);
     const page: Page = { from: listFrom, sinceMs: turn.elapsedMs };
     pages.set(watch, page);
-    const ranges = all.filter(({ to }) => to > listFrom)
-      .map(({ from, to }) => ({ from: from > listFrom ? from : listFrom, to }));
+    if (kept !== undefined) {
+      page.read = { found: kept, atMs: turn.elapsedMs };
+      return;
+    }
+    const told = endOf(journal);
     outputs.readHeads({ ranges, max }, (found) => {
-      page.read = { found, atMs: turn.elapsedMs };
+      const atMs = turn.elapsedMs;
+      page.read = { found, atMs };
+      const isSlow = atMs - page.sinceMs >= HEADS_WAIT_MS;
+      if (isSlow && found?.heads !== undefined && slowPages.size < SLOW_PAGES_MAX) {
+        slowPages.set(key, { found, told, usedMs: atMs });
+      }
     });
+  }
+
+  /** Returns undefined if no such page is kept, or if its changes do not fit into one answer. */
+  #updatedSlowPage({ ask, journal }: Question, key: string): NamesFound | undefined {
+    const page = journal.slowPages.get(key);
+    if (page?.found.heads === undefined) return undefined;
+    const since = { ask, journal, cursor: { journal: journal.name, told: page.told } };
+    const changes = this.#takeChanges(since);
+    if (since.cursor.told < endOf(journal)) {
+      journal.slowPages.delete(key);
+      return undefined;
+    }
+    page.usedMs = this.#parts.node.turn.elapsedMs;
+    return { ...page.found, heads: [...page.found.heads, ...changes] };
   }
 
   #listed(question: Question, found: NamesFound | undefined): void {
@@ -270,6 +310,9 @@ export class HeadChanges {
     if (elapsedMs - this.#journal.askedMs >= UNUSED_MS) return this.forget();
     this.#lists.told();
     this.#deliverPages(this.#journal);
+    for (const [key, { usedMs }] of this.#journal.slowPages) {
+      if (elapsedMs - usedMs >= UNUSED_MS) this.#journal.slowPages.delete(key);
+    }
     for (const question of [...this.#questions.values()]) {
       const { awaits, journal: { share }, sinceMs } = question;
       if (typeof awaits === 'object' && pipeline.hasChosen(awaits.added)) {
@@ -299,7 +342,7 @@ export class HeadChanges {
   }
 
   /** Moves the cursor. A cursor that has fallen out of the journal stays. */
-  #takeChanges(question: Question): SpaceAndCsn[] {
+  #takeChanges(question: Pick<Question, 'ask' | 'journal' | 'cursor'>): SpaceAndCsn[] {
     const { journal: { commits, dropped }, ask } = question;
     const changes = new Map<SpaceId, number>();
     let { told } = question.cursor;

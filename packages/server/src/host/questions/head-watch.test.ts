@@ -161,6 +161,42 @@ test('a slow list is read again if the cursor from before it is lost', () => {
   expect(client.heads).toEqual(store);
 });
 
+test('a slow list arrives although each link ends sooner, and lacks no commit between the links', () => {
+  const names = namesOf(10_000);
+  const { store, disk, pass, commit, connect } = scene(names);
+  disk.readMs = 5_000;
+  const lists: Map<SpaceId, number>[] = [];
+  for (const space of names.slice(0, 20)) {
+    commit(space);
+    pass(1);
+    const client = connect();
+    client.ask();
+    pass(20, 100);
+    client.own.end('token-expired');
+    if (client.news().at(-1)?.isListed !== true) continue;
+    expect(client.heads).toEqual(store);
+    lists.push(client.heads);
+  }
+  expect(lists).not.toHaveLength(0);
+});
+
+test('a slow page is read again for a new watch if more spaces have changed than one answer holds', () => {
+  const { store, disk, pass, commit, connect } = scene(namesOf(20));
+  disk.readMs = 5_000;
+  const first = connect();
+  first.ask();
+  pass(60, 100);
+  first.own.end('token-expired');
+  for (const space of namesOf(10_000)) commit(space);
+  const second = connect();
+  second.ask();
+  pass(40, 100);
+  expect(second.news().some(({ isListed }) => isListed)).toBe(false);
+  pass(300, 100);
+  expect(second.news().at(-1)?.isListed).toBe(true);
+  expect(second.heads).toEqual(store);
+});
+
 test('a client that falls out of the journals gets the list again', () => {
   const names = namesOf(9_000);
   const { store, pass, commit, connect } = scene(names);
