@@ -23,10 +23,12 @@ class Laptop {
   }
 
   /** The server commits a new update, but the laptop does not hear of that yet. */
-  put(id: string): void {
+  put(id: string, { isDiskFull = false } = {}): void {
     const receipt = this.one.mutate('put', { id, shelf: id, rank: 0 });
     this.checks.wrote(this.#screen, receipt);
-    this.one.write();
+    if (isDiskFull) this.one.space.stages.releaseUnsaved();
+    else this.one.write();
+    this.one.endTurn();
     this.server.receive(this.one.space.tentative);
     this.#sent.push(...this.one.space.tentative);
     this.server.commit(0);
@@ -71,6 +73,7 @@ class Laptop {
 
   /** Whatever the laptop has not written yet is lost. */
   restart(): void {
+    this.checks.crashed('laptop');
     this.one.restart();
     this.checks.look(this.#screen);
   }
@@ -160,11 +163,51 @@ describe('a confirmed update that a restore takes away while its device is down'
     expect(laptop.check().examined).toBe(0);
   });
 
+  test('must be reported if it was saved, although the device starts again without it', () => {
+    const laptop = withCommit();
+    laptop.server.rollBack(0, 'restored');
+    laptop.checks.crashed('laptop');
+    laptop.openTabWith([]);
+    expect(() => laptop.check()).toThrow(/put me\/1 .* is missing/);
+  });
+
   test('must be reported if the device has stored its commit', () => {
     const laptop = withCommit();
     laptop.one.write();
     laptop.server.rollBack(0, 'restored');
     laptop.restart();
+    expect(() => laptop.check()).toThrow(/put me\/1 .* is missing/);
+  });
+});
+
+describe('a confirmed update that was sent unsaved, and that a restore takes away', () => {
+  function withFullDisk(): Laptop {
+    const laptop = new Laptop();
+    laptop.put('new', { isDiskFull: true });
+    laptop.receiveCommits();
+    return laptop;
+  }
+
+  test('need not be reported if its device has crashed without storing anything of it', () => {
+    const laptop = withFullDisk();
+    laptop.server.rollBack(0, 'restored');
+    laptop.restart();
+    expect(laptop.one.space.pending()).toEqual([]);
+    expect(laptop.check().examined).toBe(0);
+  });
+
+  test('must be reported if the device has stored its commit before the crash', () => {
+    const laptop = withFullDisk();
+    laptop.one.write();
+    laptop.server.rollBack(0, 'restored');
+    laptop.restart();
+    expect(() => laptop.check()).toThrow(/put me\/1 .* is missing/);
+  });
+
+  test('must be reported if its author still runs, although another tab starts without it', () => {
+    const laptop = withFullDisk();
+    laptop.server.rollBack(0, 'restored');
+    laptop.openTabWith([]);
     expect(() => laptop.check()).toThrow(/put me\/1 .* is missing/);
   });
 });

@@ -45,6 +45,8 @@ interface Made {
   readonly conflicts: Map<string, Listed>;
   /** True if it was made after a restore. */
   readonly isNewWork: boolean;
+  /** `gone`: its program crashed before the receipt had said that the update was on disk. */
+  ownCopy: 'in memory' | 'saved' | 'gone';
   isForgotten: boolean;
 }
 
@@ -82,7 +84,8 @@ export class ShownChecks {
   }
 
   /** Call it right after `mutate`. */
-  wrote({ device, space, replica, commits }: Screen, { id }: Receipt, isNewWork = false): void {
+  wrote({ device, space, replica, commits }: Screen, receipt: Receipt, isNewWork = false): void {
+    const { id } = receipt;
     const shown = replica.pending();
     const names = replica.tentative.map(nameOf);
     const index = shown.findLastIndex((one) => updateKey(one.id) === updateKey(id));
@@ -97,8 +100,11 @@ export class ShownChecks {
     const made: Made = {
       name, device, saw: { commits: new Map([...lost, [commits, replica.isLoaded ? replica.csn : 0]]), pending }, attempt: rowsIn(shown[index]?.effects ?? []),
       sawAcross: entry === undefined ? [] : seenAcross(space, layers, entry),
-      confirmed: new Map(), conflicts: new Map(), isNewWork, isForgotten: false,
+      confirmed: new Map(), conflicts: new Map(), isNewWork, ownCopy: 'in memory', isForgotten: false,
     };
+    receipt.onChange(() => {
+      if (receipt.stage === 'saved') made.ownCopy = 'saved';
+    });
     this.#in(space).set(name, made);
   }
 
@@ -153,7 +159,8 @@ export class ShownChecks {
 
   /**
    * A device that crashed before it stored a commit has forgotten it. Its update is then pending
-   * again, on top of rows that are older than the commit.
+   * again, on top of rows that are older than the commit. If the update was sent unsaved, because
+   * the disk was failing, the device has no trace of it at all.
    */
   #noteUnsaved(device: string, space: string, replica: Screen['replica']): void {
     const histories = this.#historiesOf(device, space);
@@ -162,9 +169,10 @@ export class ShownChecks {
     if (stored === undefined && history !== '') return;
     const shown = [...new Set(histories.values())];
     const later = stored === undefined ? shown : shown.slice(shown.indexOf(stored) + 1);
-    for (const update of replica.tentative) {
-      const made = this.#in(space).get(nameOf(update));
-      if (made?.device !== device) continue;
+    const pending = new Set(replica.tentative.map(nameOf));
+    for (const made of this.#in(space).values()) {
+      if (made.device !== device) continue;
+      if (!pending.has(made.name) && made.ownCopy !== 'gone') continue;
       for (const [commits, { csn }] of made.confirmed) {
         const isUnsaved = commits === stored ? csn > replica.csn : later.includes(commits);
         if (isUnsaved) made.confirmed.delete(commits);
@@ -186,6 +194,15 @@ export class ShownChecks {
   /** The device has reported `updates-rolled-back`, with this number of unlisted updates. */
   counted(device: string, updates: number): void {
     this.#counted.set(device, (this.#counted.get(device) ?? 0) + updates);
+  }
+
+  /** The only program of this device has crashed, and has lost what it had only in memory. */
+  crashed(device: string): void {
+    for (const all of this.#made.values()) {
+      for (const made of all.values()) {
+        if (made.device === device && made.ownCopy === 'in memory') made.ownCopy = 'gone';
+      }
+    }
   }
 
   /** The device is gone or has lost its store, or the app has made it forget this space. */

@@ -301,9 +301,10 @@ export class SimProgram implements Viewer, Customer {
   }
 
   crash(): void {
-    const { setting: { swarm, network, authors, serverless }, random } = this.#parts;
+    const { setting: { swarm, network, authors, shown, serverless }, random } = this.#parts;
     const { programs } = swarm;
     authors.crashed(this.name, programsKeepAll(swarm));
+    shown.crashed(this.name);
     this.process.crash();
     this.#disk.crash();
     this.#deletions = 0;
