@@ -211,8 +211,8 @@ const bugsWithDeletions: readonly ListedBug[] = [
     what: 'an update writes to a deleted space whose old rows its author still had',
     breaks: 'a deleted space gets no rows from older updates',
     file: `${server}/space/store/erasure.ts`,
-    find: ': csn < deleted.csn;',
-    put: ': false;',
+    find: 'return csn < deleted.csn;',
+    put: 'return false;',
   },
   {
     name: 'detail-sent-to-all',

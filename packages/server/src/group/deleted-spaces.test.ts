@@ -51,6 +51,21 @@ describe.each([
     expect(ann.entries('home/ann').map(({ body }) => body?.context.spaces).filter(Boolean)).toEqual([]);
   });
 
+  it('is rejected if its author still had the deleted rows, even after a newer commit of its home', () => {
+    const { give, send, rows } = afterDeletion();
+    send('add', { id: 'c', by: 1 });
+    expect(give({ context: { ...having(1), csn: 2 } })).toEqual(DELETED);
+    expect(rows('home/bob')).toEqual([]);
+    expect(give({ context: { ...having(3), csn: 2 } })).toEqual(APPLIED);
+  });
+
+  it('is rejected if its author had rows that a restore has lost, even after a newer commit of its home', () => {
+    const { give, send, before } = afterDeletion();
+    send('add', { id: 'c', by: 1 });
+    const dates = { [spaceOf('home/bob')]: before };
+    expect(give({ context: { ...having(50), csn: 2, dates } })).toEqual(DELETED);
+  });
+
   it('is rejected only once if its author has a clock that is behind', () => {
     const { give } = afterDeletion();
     expect(give({ context: { csn: 1, vector: {} }, at: 0 })).toEqual(DELETED);

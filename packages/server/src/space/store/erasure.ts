@@ -48,14 +48,19 @@ const SKEW_MS = 60_000;
  * author's clock decides. A clock that is behind costs one rejection: the next update follows that
  * commit, and `afterAt` shows that it is new. A time in the future comes from a server that had a
  * wrong date, and proves nothing.
+ *
+ * `afterAt` never overrules the commits that the author had of this space. It is the date of a
+ * commit in another space, which a device can receive before it hears of the deletion, and which
+ * can even be older than the deletion if the server's clock was set back.
  */
 export function isMadeBefore(
   deleted: Deletion, { csn, at, knownAt = Infinity, afterAt = 0 }: Made, now: number,
 ): boolean {
   const isPast = (time: number): boolean => time <= now + SKEW_MS;
-  if (afterAt > deleted.at && isPast(afterAt)) return false;
   if (knownAt < deleted.at && isPast(deleted.at)) return true;
-  return csn === undefined ? at < deleted.at && isPast(deleted.at) : csn < deleted.csn;
+  if (csn !== undefined) return csn < deleted.csn;
+  if (afterAt > deleted.at && isPast(afterAt)) return false;
+  return at < deleted.at && isPast(deleted.at);
 }
 
 /** The first version of the log's format that can contain a deletion (log/log-format.ts). */
