@@ -4,9 +4,11 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as sdk from '@oxbow/sdk/node';
+import type { SpaceId } from '@oxbow/sdk/protocol';
 import { createServer, silentLogger } from '@oxbow/server';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { membersApp } from '../../packages/server/src/group/testing/members-app.js';
+import { createNode } from '../../packages/server/src/host/create-server.js';
 import { app } from '../released/app.js';
 import { startNode } from '../released/servers.js';
 
@@ -70,6 +72,40 @@ test.each(['file', 'indexedDb'] as const)('a removed member keeps only own updat
   expect(await later.until('committed')).toEqual({ kind: 'applied' });
   expect([later.id, ids()])
     .toEqual([{ replica: before.id, seq: 2 }, ['later', 'old', 'theirs', 'waiting']]);
+});
+
+test('a former reader who may only write can write to a space after its deletion, but not from before it', async () => {
+  const node = createNode({
+    app: membersApp, data: join(folder, 'server'), port: 0, logger: silentLogger,
+    auth: { authorize: (token) => ({ user: token ?? null, spaces: { home: 'rw', '*': token === 'boss' ? 'rw' : 'ask' } }) },
+  });
+  started.push(node);
+  const { url } = await node.listen();
+  const opening = async (token: string) => {
+    const sync = [sdk.server(url, { token })];
+    const replica = await sdk.openReplica({ app: membersApp, storage: sdk.memory(), sync, onReport });
+    started.push(replica);
+    return replica;
+  };
+  const site = await (await opening('boss')).open('{a}');
+  await site.mutate.member({ site: '{a}', user: 'ann', right: 'rw' }).until('committed');
+  const ann = await opening('ann');
+  const home = await ann.open('home');
+  const may = await ann.open('{a}/may');
+  await may.mutate.note({ id: 'old' }).until('committed');
+  await site.mutate.member({ site: '{a}', user: 'ann', right: 'w' }).until('committed');
+  await expect.poll(() => may.health.stalled?.code, WAIT).toBe('access-ended');
+
+  ann.goOffline();
+  const before = home.mutate.noteIn({ id: 'before', space: '{a}/may' });
+  await expect.poll(() => Date.now(), WAIT).toBeGreaterThan(before.at);
+  // reason: test data may use any text as an id.
+  const name = '{a}/may' as SpaceId;
+  await new Promise((done) => node.order({ kind: 'delete-space', name }, done));
+  ann.goOnline();
+  expect(await before.until('committed')).toMatchObject({ code: 'space-deleted' });
+  const after = home.mutate.noteIn({ id: 'after', space: '{a}/may' });
+  expect(await after.until('committed')).toEqual({ kind: 'applied' });
 });
 
 test.each(['a0870e5', '4166b556', 'c37881b0'])('build %s fetches a forgotten space again, and sends its waiting update once', async (build) => {

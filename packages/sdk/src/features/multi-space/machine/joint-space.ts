@@ -6,7 +6,7 @@
 import { refusalByPredecessors } from '../../../model/run/predecessors.js';
 import type { AppDefinition, Done, DoneThere, Execution, Reader } from '../../../model/index.js';
 import { OtherSpaces } from '../../../model/run/other-spaces.js';
-import { isForeign, OxbowError, realHistory } from '../../../protocol/index.js';
+import { isDroppedHistory, isForeign, OxbowError, realHistory } from '../../../protocol/index.js';
 import type {
   CommitEntry, Delays, Effect, Outcome, Sending, SpaceId, Update,
 } from '../../../protocol/index.js';
@@ -62,8 +62,11 @@ export class JointSpace implements Neighbours, Joint {
     // Only an update that repeats a lost commit has a date already. It is as old as that commit.
     const lostAt = context.dates?.[this.space] ?? Infinity;
     for (const space of run.parts?.keys() ?? []) {
-      const { clock, csn = 0, at = 0 } = this.find(space) ?? {};
+      const { clock, csn = 0, at = 0, history = '', isForbidden } = this.find(space) ?? {};
       lamport = Math.max(lamport, clock?.next() ?? 0);
+      // A former reader has no rows and never hears of a deletion, so its last commit would get
+      // all of its later updates rejected.
+      if (isForbidden && isDroppedHistory(history)) continue;
       if (csn > 0) context = { ...context, spaces: { ...context.spaces, [space]: csn } };
       const date = Math.min(at, lostAt);
       if (csn > 0 && date > 0) context = { ...context, dates: { ...context.dates, [space]: date } };
