@@ -6,6 +6,7 @@
 import { updateKey, type CommitEntry, type UpdateId } from '@oxbow/sdk/protocol';
 import type { Receipt } from '../../../packages/sdk/src/replica/log/receipt.js';
 import type { ReplicaMachine } from '../../../packages/sdk/src/replica/machine.js';
+import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
 import type { Answer, Post } from '../clients/app.js';
 import type { Setting } from '../setting.js';
 import type { Swarm } from '../swarm.js';
@@ -52,7 +53,7 @@ export class Authors {
     const all = this.#made.get(author) ?? [];
     this.#made.set(author, all);
     const name = nameOf(home, receipt.id, receipt);
-    const known = [...spaces].filter(([, { replica }]) => replica.head.csn > 0).map(([space]) => space);
+    const known = [...spaces].filter(([, { replica }]) => knowsCommits(replica)).map(([space]) => space);
     all.push({ home, receipt, name, known, madeMs: this.#world.now, number: all.length, forgottenAt: Infinity });
   }
 
@@ -112,6 +113,13 @@ function keepsOrder({ programs, restore, mesh, sharing, members }: Swarm): boole
   const doRightsEnd = members !== undefined || (sharing?.revokeEveryMs ?? 0) > 0;
   if (doRightsEnd && (files.everyMs > 0 || mesh !== undefined)) return false;
   return count === 0 || (!reusesNumbers && (restore === undefined || files.everyMs === 0));
+}
+
+/** A former reader whose rows were dropped is like any other author who may only write. */
+function knowsCommits({ head, insides: { state } }: SpaceReplica): boolean {
+  const { neighbours = {} } = state.layers;
+  const isForbidden = 'isForbidden' in neighbours && neighbours.isForbidden === true;
+  return head.csn > 0 && !(isForbidden && state.isDropped);
 }
 
 /** If an author has no commit of a space, clocks tell if an update is older than a deletion. */
