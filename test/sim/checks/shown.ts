@@ -314,9 +314,22 @@ export class ShownChecks {
       if (first === undefined || final === undefined || final.parts || late.has(made)) continue;
       if (this.#replacesNewWork(space, final, commits)) continue;
       const isSame = [final, ...others].every((one) => resultOf(one) === resultOf(first));
-      const isListedAgain = final !== first && [...made.conflicts.values()].some(({ record }) => updateKey(record.id) === updateKey(final.id));
+      const isListedAgain = final !== first && [...made.conflicts.values()].some(({ record }) =>
+        updateKey(record.id) === updateKey(final.id) && !(record.changed === 'order' && this.#hasLostPlace(space, made, final, finals)));
       if (isSame && isListedAgain) throw new Violation(STAYS, `${made.name} in ${space} is a conflict, although it is still ${resultOf(final)}`);
     }
+  }
+
+  /**
+   * True if an update that was confirmed after this one has now taken effect before it. Its author
+   * need not have seen this one at the call, because the confirmed result has built on it anyway.
+   */
+  #hasLostPlace(space: string, { confirmed }: Made, final: CommitEntry, finals: ReadonlyMap<string, CommitEntry>): boolean {
+    return [...this.#in(space).values()].some((other) => {
+      const ofOther = finals.get(other.name);
+      if (ofOther === undefined || !hasApplied(ofOther) || ofOther.csn >= final.csn) return false;
+      return [...confirmed].some(([commits, { csn }]) => (other.confirmed.get(commits)?.csn ?? 0) > csn);
+    });
   }
 
   #replacesNewWork(space: string, { csn, effects }: CommitEntry, commits: readonly CommitEntry[]): boolean {
