@@ -176,7 +176,7 @@ export class Browsers implements Part {
       name, isAlone: seeds.fork(`${name} alone`).chance(alone), made: new Map(), renamed: new Set(),
       tabs: new MemoryTabs(), saved: new Map(), losses: new Losses(), forgotten: { count: 0 },
       dismissed: new Map(spaces.map((space) => [space, new Set()])),
-      lastMade: undefined, hasGoneOffline: false,
+      lastMade: undefined, hasGoneOffline: false, hasCarriedInVain: false,
       disk: new ProfileDisk(name, world, {
         random: seeds.fork(`disk of ${name}`), faults: { ...disk, broken: store.broken },
       }),

@@ -21,7 +21,7 @@ import type { Customer } from '../checks/service.js';
 import { checkTogether } from '../checks/together.js';
 import { hasFeature } from '../combined.js';
 import { truthOf, type Setting } from '../setting.js';
-import { deviceNamed } from '../world/network.js';
+import { deviceNamed, tapped } from '../world/network.js';
 import type { Random } from '../world/random.js';
 import { Process } from '../world/world.js';
 import { AcrossView } from './across-view.js';
@@ -73,6 +73,8 @@ export interface Profile {
   lastMade: Made | undefined;
   /** True if a tab has ever called `goOffline`, which holds for all tabs and can outlast it. */
   hasGoneOffline: boolean;
+  /** True if a server has ever told a tab that it cannot settle an update of a peer. */
+  hasCarriedInVain: boolean;
 }
 
 export interface Made {
@@ -155,10 +157,13 @@ export class SimTab implements Viewer, Customer {
     this.#driver = profile.tabs.tab((task) => this.#deliver(task));
     const ids = random.fork('ids');
     const { disk, isAlone } = profile;
+    const transport = tapped(network.transport(this.process, addresses), (frame) => {
+      if (nearby !== undefined && givesUpOnCarried(frame)) profile.hasCarriedInVain = true;
+    });
     this.#config = {
       app: appOf(swarm, this.version),
       storage: isAlone ? disk.storageForOne(this.process) : disk.storageFor(this.process),
-      transports: [network.transport(this.process, addresses)],
+      transports: [transport],
       ...serverless()?.configFor(this.process, this.version),
       clock: this.process.clock,
       entropy: { id: () => nearby?.newId(this.process) ?? ids.uuid(), seed: () => ids.uint32() },
@@ -670,13 +675,13 @@ export class SimTab implements Viewer, Customer {
    */
   #checkIdentity(space: TabSpace): void {
     const { open: { name, replica } } = space;
-    const { profile, setting: { swarm: { restore, mesh, browsers: { store } } } } = this.#parts;
+    const { profile, setting: { swarm: { restore, browsers: { store } } } } = this.#parts;
     // If a tab was frozen before the id of the profile was on disk, another tab may have stored
     // another id. The first tab then takes over that one.
     if (!profile.disk.everKnew(space.profileId)) space.profileId = replica.profile;
-    // Own updates get new ids if they build on one that the server cannot settle.
-    const mayBeStuck = mesh !== undefined && mesh.liars > 0 && mesh.lies.includes('unsettleable');
-    const mayBeRenamed = restore !== undefined || store.evicted > 0 || store.deletedEveryMs > 0 || mayBeStuck;
+    // Own updates get new ids if they build on one that the server cannot settle. The profile's
+    // other spaces take the new id too when they are next opened.
+    const mayBeRenamed = restore !== undefined || store.evicted > 0 || store.deletedEveryMs > 0 || profile.hasCarriedInVain;
     const isOther = replica.profile !== space.profileId || !isTabOf(space.profileId, replica.replica);
     if (mayBeRenamed || (replica.lost === undefined && !isOther)) return;
     if (this.#hasSentUnsaved(space)) return;
@@ -741,3 +746,8 @@ export function tooOldIn(truth: Truth, { name: user, made }: Profile): readonly 
 
 /** The first id in a text of `madeAs`. */
 export const firstIdIn = (text: string): string => text.slice(0, text.indexOf(' '));
+
+/** True if the server gives a carried update back, or has waited in vain for one. */
+function givesUpOnCarried(frame: string): boolean {
+  return /^\{"kind":("refused"|"fail",.*"code":"context-missing")/.test(frame);
+}
