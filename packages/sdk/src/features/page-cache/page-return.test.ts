@@ -7,6 +7,7 @@ import { systemClock } from '../../drivers/system-clock.js';
 import { FakeBrowser, type FakePage } from '../../drivers/testing/fake-browser.js';
 import { unreliable, type LastWrite } from '../../drivers/testing/unreliable.js';
 import { memoryTransport } from '../../drivers/transport/transport-memory.js';
+import { pageEndsKey } from '../../replica/disk/store-keys.js';
 import { shelfApp as app } from '../../replica/testing/shelf-app.js';
 import type { Replica } from '../../api/replica.js';
 import type { Space } from '../../api/space.js';
@@ -73,6 +74,17 @@ function scene(isShared: boolean, over = (storage: Storage): Storage => storage)
   };
   return { browser, server, name, reports, begin, open, settleAll, comeBack };
 }
+
+/** Overwrites a record of a store that no page has open. */
+const damage = (name: string, key: string) => new Promise<void>((resolve, reject) => {
+  indexedDb(name, { waitForLock: true }).open((opened) => {
+    if (!opened.ok) return reject(opened.error);
+    const store = opened.value;
+    store.write([{ kind: 'put', collection: 'meta', key, value: 'damaged' }], (written) => {
+      store.close(() => (written.ok ? resolve() : reject(written.error)));
+    });
+  });
+});
 
 /** Writes an update, and waits until it is on disk. */
 const save = ({ room }: Page, id: string) => room.mutate.put(item(id)).until('saved');
@@ -232,6 +244,22 @@ describe.each([['with tabs()', true], ['without tabs()', false]])('a page %s tha
     await second.replica.close();
   });
 
+  it('lets the server decide about its last update if the list of earlier pages is damaged', async () => {
+    const { open, server, name, first, left, settleAll, comeBack } = await leftWhileWriting('unconfirmed');
+    const { id } = left;
+    const second = await open();
+    await save(second, 'later');
+    await settleAll(second);
+    await second.replica.close();
+    await damage(name, pageEndsKey('room'));
+    await comeBack(first);
+    await left.until('committed');
+    const sent = server.heard.flatMap((message) => (message.kind === 'updates' ? message.updates : []));
+    const again = sent.at(-1);
+    expect(again).toMatchObject({ formerly: id, context: { isUnsure: true } });
+    await first.replica.close();
+  });
+
   it('repeats an update that did not reach the disk, although another page has used its number', async () => {
     const { open, server, first, left, settleAll, comeBack } = await leftWhileWriting('lost');
     const second = await open();
@@ -291,6 +319,30 @@ describe('a tab that was left before the tab with the disk had saved its update'
     await comeBack(left);
     await receipt.until('committed');
     expect(left.items()).toEqual(['leaderTab', 'left', 'next']);
+    expect(server.space('room').primary.csn).toBe(3);
+    await left.replica.close();
+  });
+
+  it('does not repeat the update if the next tab with its number has taken over the disk before writing', async () => {
+    const { open, server, settleAll, comeBack } = scene(true);
+    const first = await open();
+    const left = await open();
+    const receipt = left.room.mutate.put(item('left'));
+    await left.page.leave();
+    await vi.waitFor(() => expect(first.items()).toContain('left'), WAIT);
+    await settleAll(first);
+    // This write stores the commit, so the first tab has nothing more to write when it closes.
+    first.replica.goOffline();
+    await save(first, 'first');
+    const next = await open();
+    expect(next.replica.id).toBe(left.replica.id);
+    await first.replica.close();
+    await save(next, 'next');
+    await settleAll(next);
+    await next.replica.close();
+    await comeBack(left);
+    await receipt.until('committed');
+    expect(left.items()).toEqual(['first', 'left', 'next']);
     expect(server.space('room').primary.csn).toBe(3);
     await left.replica.close();
   });

@@ -11,7 +11,7 @@ import type { AppDefinition } from '../../model/index.js';
 import {
   isForeign, isRival, type OxbowError, type SpaceId, type UpdateId,
 } from '../../protocol/index.js';
-import { pageEndsMax, returnRetriesMax, returnRetryMs } from '../../protocol/data/limits.js';
+import { returnRetriesMax, returnRetryMs } from '../../protocol/data/limits.js';
 import { catchUp } from '../tabs/machine/bring-together.js';
 import type { LogEntry } from '../../replica/log/log.js';
 import { settledEntry } from '../../replica/identity/parted-receipts.js';
@@ -150,10 +150,12 @@ function bringUnsaved<A extends AppDefinition>(
       return last?.own === true && !isRival(last.update, mark);
     });
   };
-  /** True if so many pages have followed that the end of this one may have left the list. */
+  /**
+   * True if the end of this page may have left the list, which drops its oldest entries and begins
+   * anew if its record is damaged. Only an earlier end shows that it reaches back.
+   */
   const isEndForgotten = ({ replica, seq }: UpdateId): boolean =>
-    state.pageEnds.length >= pageEndsMax
-      && !state.pageEnds.some((end) => end.replica === replica && end.seq < seq);
+    !state.pageEnds.some((end) => end.replica === replica && end.seq < seq);
   const unknown: LogEntry[] = [];
   const others: LogEntry[] = [];
   for (const entry of log.entries) {

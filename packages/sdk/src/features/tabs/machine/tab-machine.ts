@@ -39,7 +39,7 @@ import type { OpenSpace, Place } from '../../../replica/space/open-space.js';
 import {
   becomeFollower, becomeLeaderTab, firstUnkept, followRename, forgetConflict, forgetIssuedAnew,
   forgetUnkept, holdsAll, holdsRenamed, isTabKept, issuedAnew, rename, replaceConflicts,
-  takeTabNumber, takeUndos, toldApplied, toldKept,
+  takePageEnds, takeTabNumber, takeUndos, toldApplied, toldKept,
 } from './tab-side.js';
 import { bringShown } from '../../../replica/space/unsynced.js';
 import type { LeaderTabFacts, LeaderTabStatus, Position, TabMessage } from './tab-message.js';
@@ -578,13 +578,13 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
     toldKept(memory, { saved: disk.insides.state.layers.log.seen(disk.replica), shared: {} });
     toldKept(memory, issuedAnew(disk));
     if (state.ids.nextProfile !== undefined) this.#followRename(open);
+    takePageEnds(memory, disk, reading);
     const fresh = toDisk(memory, disk);
     for (const id of open.acknowledged.values()) disk.dismiss(id);
     open.acknowledged.clear();
     bringShown(disk, state.reports.rescued.splice(0));
     replaceConflicts(memory, disk.conflicts());
     takeUndos(memory, disk.insides.state.undos.list);
-    state.pageEnds = disk.insides.state.pageEnds;
     takeOlderCommits(memory, disk);
     state.recoverableCommits = disk.insides.state.recoverableCommits;
     state.ids.noteFormer([...disk.insides.state.ids.former, ...state.ids.former]);

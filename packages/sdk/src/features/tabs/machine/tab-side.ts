@@ -7,6 +7,8 @@ import {
   byReplica, highest, invariant, isTabOf, updateKey,
   type ReplicaId, type Summary, type UpdateId, type VersionVector,
 } from '../../../protocol/index.js';
+import type { SpaceReading } from '../../../replica/disk/layout-reading.js';
+import { withPageEnds } from '../../../replica/disk/page-ends.js';
 import { settledEntry } from '../../../replica/identity/parted-receipts.js';
 import type { ConflictRecord } from '../../../replica/outcomes/conflict.js';
 import { reissuedUpTo } from '../../../replica/identity/reissued-up-to.js';
@@ -68,6 +70,23 @@ export function takeTabNumber<A extends AppDefinition>(
  */
 export function becomeLeaderTab<A extends AppDefinition>({ insides: { state } }: Space<A>): void {
   state.isLeaderTab = true;
+}
+
+/**
+ * Takes the ends of earlier pages from the disk (page-ends.ts), before this tab adds its updates
+ * there. The former leader tab may have gone without writing where the page before this one ended.
+ * Reading the disk has noted that end if its update is pending, but not if it is committed. The
+ * list that this tab was told is no substitute, because it may name updates that were never saved.
+ */
+export function takePageEnds<A extends AppDefinition>(
+  { insides: { state } }: Space<A>, { insides: { state: disk } }: Space<A>,
+  { layout }: SpaceReading,
+): void {
+  const { replica } = state.ids;
+  const mark = disk.settledMark(replica);
+  const isLast = mark !== undefined && mark.seq === disk.knownSeq(replica);
+  state.pageEnds = withPageEnds(disk.pageEnds, isLast ? [{ replica, ...mark }] : []);
+  if (state.pageEnds !== disk.pageEnds) layout.pageEndsChanged(state.pageEnds);
 }
 
 /** Another tab writes to the disk now. Updates of this tab that are not on disk go to that tab. */
