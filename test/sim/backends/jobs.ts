@@ -40,8 +40,9 @@ export class JobsRole implements Role {
   readonly #works = new Map<string, string>();
   /** Each attempt that has run, with its key. */
   readonly #begun = new Set<string>();
-  /** The jobs that an operator has tried again, with the time of their last failure. */
-  readonly #retries = new Map<string, number>();
+  /** The jobs that an operator has tried again, and those for which the answer is still missing. */
+  readonly #retried = new Set<string>();
+  readonly #retrying = new Set<string>();
   #hasTicked = false;
 
   constructor(parts: RoleParts) {
@@ -114,7 +115,7 @@ export class JobsRole implements Role {
 
   #mustBeCounted({ key, attempt }: BegunJob): void {
     const name = `${key} ${attempt}`;
-    const mayRepeat = this.#retries.has(key) || this.#parts.setting.swarm.restore !== undefined;
+    const mayRepeat = this.#retried.has(key) || this.#parts.setting.swarm.restore !== undefined;
     if (attempt > this.#attempts || (this.#begun.has(name) && !mayRepeat)) {
       throw new Violation('each attempt of a job is counted', `attempt ${attempt} of ${key}`);
     }
@@ -140,13 +141,23 @@ export class JobsRole implements Role {
     const [operator] = backends;
     const space = operator && this.#workers.get(operator)?.space;
     const isReady = operator?.host?.machine.space(spaceId('jobs')) !== undefined && !operator.process.isPaused;
-    for (const { key, failedAt } of (isReady ? space?.query(failedJobs) : undefined) ?? []) {
-      if (this.#retries.get(key) !== failedAt) space?.call('oxbowRetryJob', { key });
-      this.#retries.set(key, failedAt);
-    }
+    if (isReady && space !== undefined) this.#retryFailedJobs(space);
     const areOrdersSettled = backends.every(({ host }) =>
       SHOPS.every((shop) => host?.machine.space(spaceId(shop))?.unsettledCount === 0));
     return areOrdersSettled && this.#hasTicked && this.#open.length === 0;
+  }
+
+  /**
+   * A job that is still listed after the answer has failed again. Its `failedAt` may be the same,
+   * because the time of a space stands still while the server's clock is behind its last commit.
+   */
+  #retryFailedJobs(space: BackendSpace): void {
+    for (const { key } of space.query(failedJobs)) {
+      if (this.#retrying.has(key)) continue;
+      this.#retried.add(key);
+      this.#retrying.add(key);
+      space.call('oxbowRetryJob', { key }, () => this.#retrying.delete(key));
+    }
   }
 
   stop(): void {
