@@ -92,7 +92,7 @@ describe('a timekeeper that once started with a wrong date', () => {
   it('takes the time of the others, instead of waiting until that date', () => {
     const year = 365 * 86_400 * S;
     const { time, sent, ceilings } = lone({ ceilingUs: WALL + year });
-    const others = [OTHER, 'c.1' as MemberId];
+    const others = [OTHER, THIRD];
     time.configured({ number: 1, ids: [SELF, ...others] }, 0);
     for (let now = 0; now < 1.5 * S; now += S / 8) {
       time.tick(WALL + year + now, now);
@@ -106,6 +106,23 @@ describe('a timekeeper that once started with a wrong date', () => {
     time.message(OTHER, question, 1.5 * S);
     const [answer] = sent.slice(-1);
     expect(answer?.kind === 'time-answer' && Math.abs((answer.clockUs ?? 0) - WALL - 1.5 * S)).toBeLessThan(10_000);
+  });
+});
+
+describe('a timekeeper that finds two others a day apart', () => {
+  describe.each([
+    { who: 'is new', ceilingUs: undefined },
+    { who: 'has restarted', ceilingUs: WALL - 2 * DAY },
+  ])('and $who', ({ ceilingUs }) => {
+    it('does not join the one that is behind its log, even if its own date is as wrong', () => {
+      const clockUs = clockAmong([WALL, WALL + DAY], { ceilingUs, highestUs: WALL + 3_600 * S });
+      expect(Math.abs(clockUs - WALL - DAY)).toBeLessThan(5 * S);
+    });
+
+    it('does not join the one that is ahead because of a timestamp that will soon have passed', () => {
+      const clockUs = clockAmong([WALL, WALL + DAY], { ceilingUs, highestUs: WALL + 5 * S });
+      expect(Math.abs(clockUs - WALL)).toBeLessThan(5 * S);
+    });
   });
 });
 
@@ -130,6 +147,32 @@ describe('three timekeepers that were stopped together', () => {
     expect(Math.max(...errors)).toBeLessThan(S);
   });
 });
+
+/** Makes a node the third timekeeper beside two with these clocks. Returns its clock after 2 s. */
+function clockAmong(clocksUs: readonly number[], disk: Pick<TimeConfig, 'ceilingUs' | 'highestUs'>): number {
+  const others = [OTHER, THIRD];
+  const sent: TimeMessage[] = [];
+  const ceilings: number[] = [];
+  const time = new TimeMachine(
+    { self: SELF, limits: timeLimits, ...disk },
+    { send: (_, message) => sent.push(message), saveCeiling: (us) => ceilings.push(us) },
+    WALL, 0,
+  );
+  time.configured({ number: 0, ids: others }, 0);
+  for (let now = 0; now <= 2 * S; now += S / 8) {
+    if (now === S / 4) time.configured({ number: 1, ids: [...others, SELF] }, now);
+    time.tick(WALL + now, now);
+    for (const us of ceilings.splice(0)) time.ceilingSaved(us);
+    const { tag } = sent.at(-1) ?? { tag: 0 };
+    for (const [index, other] of others.entries()) {
+      const clockUs = (clocksUs[index] ?? 0) + now;
+      time.message(other, { kind: 'time-answer', tag, clockUs, wallAheadUs: 0, listNumber: 0, newerList: undefined }, now);
+    }
+  }
+  time.message(OTHER, { kind: 'time-question', tag: 1, listNumber: 1 }, 2 * S);
+  const answer = sent.at(-1);
+  return answer?.kind === 'time-answer' ? answer.clockUs ?? 0 : 0;
+}
 
 /** Runs timekeepers that stopped an hour ago. Returns how wrong the time of each is after 40 s. */
 function errorsAfterStart(plans: readonly { startS: number; wallErrorUs?: number; ceilingUs?: number | undefined }[]): number[] {
@@ -162,6 +205,7 @@ function errorsAfterStart(plans: readonly { startS: number; wallErrorUs?: number
 // reason: `MemberId` is a branded string of this form.
 const SELF = 'a.1' as MemberId;
 const OTHER = 'b.1' as MemberId;
+const THIRD = 'c.1' as MemberId;
 
 function lone(config: Partial<TimeConfig>): { time: TimeMachine; sent: TimeMessage[]; ceilings: number[] } {
   const sent: TimeMessage[] = [];

@@ -141,8 +141,9 @@ export class TimeMachine {
     this.#patientUntil = Math.max(this.#patientUntil, now + this.#limits.sampleLifeUs);
     if (list.ids.includes(self)) {
       const dateUs = this.#dateUs(now);
+      const highestUs = this.#highestUs;
       const firstUs = before
-        ? timeIn(before, dateUs, this.#limits) : Math.max(dateUs, this.#highestUs + 1);
+        ? timeIn(before, { dateUs, highestUs }, this.#limits) : Math.max(dateUs, highestUs + 1);
       this.#clock ??= new OwnClock(this.#limits, this.#ceiling, firstUs, now);
       this.#noteKnowing(self, now);
     } else this.#clock = undefined;
@@ -256,7 +257,8 @@ export class TimeMachine {
     if (clockUs === undefined) {
       const guesses = [...this.#samples.values()].flatMap((samples) =>
         (samples.bounds(now) === undefined ? samples.guess(now) ?? [] : []));
-      clock.tend({ interval, timekeepers: this.#otherBounds(now), guesses, dateUs }, now);
+      const timekeepers = this.#otherBounds(now);
+      clock.tend({ interval, timekeepers, guesses, dateUs, highestUs: this.#highestUs }, now);
     } else if (this.#isUnwatched(now)) {
       // The logs of partitions are read after the clock has started.
       clock.jumpTo(Math.max(dateUs, this.#highestUs + 1), now);

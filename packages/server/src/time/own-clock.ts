@@ -25,17 +25,24 @@ export interface OtherClocks {
   readonly guesses: readonly number[];
   /** The date of this machine (steady-date.ts). */
   readonly dateUs: number;
+  /** The highest timestamp of a commit on this disk. 0: there is none. */
+  readonly highestUs: number;
 }
 
 /**
  * The time to which a timekeeper sets its clock. If the others disagree, the middle would be a
- * third opinion, so this clock joins the one that is closer to its wall clock.
+ * third opinion, so this clock joins the one that is closer to its wall clock. But it never
+ * joins one that is far behind the log, because the two would set the cluster's time back.
  */
-export function timeIn(interval: Interval, wallUs: number, { widthMaxUs }: TimeLimits): number {
+export function timeIn(
+  interval: Interval, { dateUs, highestUs }: Pick<OtherClocks, 'dateUs' | 'highestUs'>,
+  { widthMaxUs, wrongDateUs }: TimeLimits,
+): number {
   const { earliest, latest } = interval;
   const middle = middleOf(interval);
   if (latest - earliest <= widthMaxUs) return middle;
-  return wallUs < middle ? earliest : latest;
+  if (highestUs - earliest > wrongDateUs) return latest;
+  return dateUs < middle ? earliest : latest;
 }
 
 interface Silence {
@@ -86,7 +93,7 @@ export class OwnClock {
     const silence = this.#silence;
     if (silence === undefined) return;
     if (others.interval !== undefined) {
-      this.#clock = new SteadyClock(timeIn(others.interval, others.dateUs, this.#limits), now);
+      this.#clock = new SteadyClock(timeIn(others.interval, others, this.#limits), now);
       silence.isSet = true;
     }
     if (now < silence.endsAt) return;
