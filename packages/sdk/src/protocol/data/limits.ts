@@ -283,7 +283,7 @@ export const lateGraceMs = 500;
 export const refusedRetryMs = 300_000;
 /**
  * If a link has lived this long, a new problem counts as a different one. So the replica may try
- * again what did not help before, such as a new token.
+ * again what did not help before, such as a short wait for the answer to a ping.
  */
 export const healthyMs = 10_000;
 /**

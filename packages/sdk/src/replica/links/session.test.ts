@@ -236,6 +236,32 @@ describe('a session, which keeps up a connection to a server', () => {
     expect(session.health).toMatchObject({ state: 'refused', code: 'token-expired' });
   });
 
+  it('renews without a pause each time that a short-lived token expires', () => {
+    const { session, out } = live({ hasToken: true });
+    for (let round = 1; round <= 5; round++) {
+      const now = 2 + round * limits.resumeMs;
+      session.onMessage({ kind: 'fail', code: 'token-expired', message: 'old' }, now);
+      expect(session.health.state).toBe('resuming');
+      const ask = out.take().find((output) => output.kind === 'askToken');
+      if (ask === undefined) throw new Error('no question');
+      session.tokenFor(ask.ask, 'fresh', now);
+      session.linkOpened(now);
+      session.onMessage(WELCOME, now);
+    }
+  });
+
+  it('pauses if one token after the other expires right after the welcome', () => {
+    const { session, out } = live({ hasToken: true });
+    session.onMessage({ kind: 'fail', code: 'token-expired', message: 'old' }, 3);
+    const ask = out.take().find((output) => output.kind === 'askToken');
+    if (ask === undefined) throw new Error('no question');
+    session.tokenFor(ask.ask, 'fresh', 4);
+    session.linkOpened(5);
+    session.onMessage(WELCOME, 6);
+    session.onMessage({ kind: 'fail', code: 'token-expired', message: 'old' }, 7);
+    expect(session.health).toMatchObject({ state: 'refused', code: 'token-expired' });
+  });
+
   it('connects again at once if the server calls the token expired, even if the app gave no token', () => {
     const { session, out } = live();
     session.onMessage({ kind: 'fail', code: 'token-expired', message: 'old' }, limits.resumeMs + 2);

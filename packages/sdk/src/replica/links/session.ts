@@ -180,8 +180,8 @@ export class Session {
   /** When an answer to the ping must have arrived. Any message counts as an answer. */
   #answerByMs: number | undefined;
   /**
-   * True if the app was asked for a new token since the last link that worked for long. To ask once
-   * more would not help.
+   * True if the app was asked for a new token since the last link that lived for `resumeMs`. To
+   * ask once more would not help.
    */
   #renewed = false;
   /** The token for the present round of attempts, in which each address is tried once. */
@@ -722,7 +722,7 @@ export class Session {
     const { code, message } = fail;
     const remedy = remedyFor(code);
     if (remedy === 'new-token' && this.isLive) this.#isRenewing = true;
-    const mayRenew = !this.#renewed || this.#wasHealthy(now);
+    const mayRenew = !this.#renewed || this.#hasLived(limits.resumeMs, now);
     const isSentOn = fail.redirect !== undefined && this.#addresses.redirected(fail.redirect, now);
     if (isSentOn) {
       this.#noteLoss(now);
@@ -752,27 +752,23 @@ export class Session {
     }
   }
 
-  /**
-   * True if the link has worked for so long that its end is a new problem, not the old one again.
-   */
-  #wasHealthy(now: number): boolean {
-    return this.#state.kind === 'live' && now - this.#state.sinceMs >= limits.healthyMs;
+  #hasLived(ms: number, now: number): boolean {
+    return this.#state.kind === 'live' && now - this.#state.sinceMs >= ms;
   }
 
   #noteLoss(now: number): void {
     this.#nowMs = now;
-    const state = this.#state;
-    if (state.kind !== 'live') return;
+    if (!this.isLive) return;
     this.#roundToken = undefined;
     this.#roundPauseMs = Infinity;
-    if (now - state.sinceMs >= limits.resumeMs) {
+    if (this.#hasLived(limits.resumeMs, now)) {
       // The link has worked for long enough that a new attempt is no burden. So pauses start short
-      // again.
+      // again, and a new token is worth asking for.
       this.#lostMs = now;
+      this.#renewed = false;
       this.#backoff.succeeded();
     }
     this.#maybeTrustAgain();
-    if (this.#wasHealthy(now)) this.#renewed = false;
   }
 
   /**
@@ -780,7 +776,7 @@ export class Session {
    * only the time until the last message, because the silence after it is suspicious.
    */
   #maybeTrustAgain(): void {
-    if (this.#wasHealthy(this.#heardMs)) this.#suspicions = 0;
+    if (this.#hasLived(limits.healthyMs, this.#heardMs)) this.#suspicions = 0;
   }
 
   /** Tries the next address at once, or pauses if all have been tried. */
