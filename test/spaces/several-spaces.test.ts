@@ -1,6 +1,8 @@
 /** Updates that write to several spaces, between replicas and a server in one process. */
 import { defineApp, memory, mutation, openReplica, table, unchecked } from '@oxbow/sdk';
 import { describe, expect, it } from 'vitest';
+import { importBundle } from '../../packages/sdk/src/features/export/space-bundles.js';
+import { writeBundle } from '../../packages/sdk/src/protocol/exchange/bundle.js';
 import { spaceOf, TestServer } from '../../packages/server/src/group/testing/test-server.js';
 import { runs, seeds } from '../chance.js';
 import { runBank } from './run-bank.js';
@@ -51,6 +53,24 @@ describe('an update over several spaces', () => {
     ann.online();
     pass(server, [ann], 2);
     expect([invitation.stage, ann.machine.spaceIds]).toEqual(['committed', []]);
+  });
+
+  it.each([
+    { first: 'home/ann', between: [9, 10] },
+    { first: 'home/bob', between: [10, 11] },
+  ])('appears only in $first with a bundle of that space, and in the other one after a sync', ({ first, between }) => {
+    const { server, devices: [ann, bob] } = world({ ann: ['ann', 'bob'], bob: ['ann', 'bob'] });
+    if (ann === undefined || bob === undefined) throw new Error('two devices were made');
+    bob.offline();
+    ann.open('home/ann').mutate('give', { to: 'home/bob', amount: 1 }, 1);
+    settle(server, [ann, bob]);
+    const id = spaceOf(first);
+    const bytes = new TextEncoder().encode(writeBundle(id, ann.open(first)));
+    importBundle({ id, replica: bob.open(first) }, bytes);
+    expect([bob.money('home/ann'), bob.money('home/bob')]).toEqual(between);
+    bob.online();
+    settle(server, [ann, bob]);
+    expect([bob.money('home/ann'), bob.money('home/bob')]).toEqual([9, 11]);
   });
 
   it('runs again when something changes in another space', () => {
