@@ -9,7 +9,6 @@
 import { CarriedUpdate } from '../../../packages/sdk/src/features/export/carried-update.js';
 import { FileOrder } from '../../../packages/sdk/src/features/export/file-order.js';
 import { mustFit, ownReceiptOf, takeSigned, takeUnsynced, unsyncedIn } from '../../../packages/sdk/src/features/export/rescued-space.js';
-import { importBundle } from '../../../packages/sdk/src/features/export/space-bundles.js';
 import { decodeUnsynced, encodeUnsynced, type UnsyncedSpace } from '../../../packages/sdk/src/features/export/unsynced-file.js';
 import { updatesIn, writeBundle } from '../../../packages/sdk/src/protocol/exchange/bundle.js';
 import type { Receipt } from '../../../packages/sdk/src/replica/log/receipt.js';
@@ -240,10 +239,10 @@ export class Drawer {
   }
 
   #look(program: SimProgram, { space, bytes }: Bundle): void {
-    const replica = program.replicas.get(space);
-    if (replica === undefined) return;
+    const open = program.openSpace(space);
+    if (open === undefined) return;
     program.readBundleAtMs = this.#parts.world.now;
-    this.#tries(program, 'a bundle', () => importBundle({ id: space, replica }, bytes));
+    this.#tries(program, 'a bundle', () => open.readBundle(bytes));
   }
 
   /**

@@ -3,6 +3,7 @@
  * commits that the servers chose.
  */
 import { realHistory, type CommitEntry, type SpaceId } from '@oxbow/sdk/protocol';
+import { importBundle } from '../../../packages/sdk/src/features/export/space-bundles.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
 import { whenCurrent, type ReadingMachine } from '../../../packages/sdk/src/replica/links/reads.js';
 import {
@@ -47,6 +48,8 @@ export class OpenSpace {
   #checkedCsn = 0;
   /** The csn that the client had when the space was opened. */
   readonly #openedCsn: number;
+  /** The csn up to which a bundle has brought commits since the last look, or 0. */
+  #bundledCsn = 0;
   /** The profile at the last look. The commits that end a profile come over its connection. */
   #profile: SpaceReplica<typeof app>['profile'];
 
@@ -78,6 +81,14 @@ export class OpenSpace {
     }));
   }
 
+  /** Imports a bundle, and notes which commits it has brought. */
+  readBundle(bytes: Uint8Array): void {
+    const { name, replica } = this;
+    const before = replica.head.csn;
+    importBundle({ id: spaceId(name), replica }, bytes);
+    if (replica.head.csn > before) this.#bundledCsn = replica.head.csn;
+  }
+
   /** Checks all commits that the client has received since the last call. */
   look(): void {
     const { replica } = this;
@@ -96,6 +107,7 @@ export class OpenSpace {
       this.#checkedCsn = csn;
       if (entries !== 'trimmed') for (const entry of entries) this.#learned(entry);
     }
+    this.#bundledCsn = 0;
     this.#profile = replica.profile;
     this.typist?.look();
     this.#setting.shown.look(this.screen);
@@ -118,6 +130,8 @@ export class OpenSpace {
     if (csnOf === undefined || entry.csn <= this.#openedCsn || !keepsFrames(swarm)) return;
     // A peer may have the commits of only one of the spaces.
     if (swarm.mesh !== undefined) return;
+    // A bundle always has the commits of only one space.
+    if (entry.csn <= this.#bundledCsn) return;
     if (this.#profile !== this.replica.profile) return;
     checkJoined(this.truth, entry, { client, csnOf: (other) => csnOf(other, this.replica), now });
   }

@@ -706,6 +706,10 @@ export class SimProgram implements Viewer, Customer {
     return new Map([...this.#spaces].map(([name, { open }]) => [spaceId(name), open.replica]));
   }
 
+  openSpace(name: string): OpenSpace | undefined {
+    return this.#spaces.get(name)?.open;
+  }
+
   savedIn(space: string): ReadonlyMap<string, string> {
     return new Map([...this.saved].filter(([, where]) => where === space).map(([key]) => [key, this.name]));
   }
