@@ -306,12 +306,13 @@ export class HeadChanges {
   /** Call this at the end of each turn, after the barriers were answered. */
   told(): void {
     const { node: { turn: { elapsedMs } }, pipeline } = this.#parts;
-    if (this.#journal === undefined) return;
-    if (elapsedMs - this.#journal.askedMs >= UNUSED_MS) return this.forget();
+    const journal = this.#journal;
+    if (journal === undefined) return;
+    if (elapsedMs - journal.askedMs >= UNUSED_MS) return this.forget();
     this.#lists.told();
-    this.#deliverPages(this.#journal);
-    for (const [key, { usedMs }] of this.#journal.slowPages) {
-      if (elapsedMs - usedMs >= UNUSED_MS) this.#journal.slowPages.delete(key);
+    this.#deliverPages(journal);
+    for (const [key, { usedMs }] of journal.slowPages) {
+      if (elapsedMs - usedMs >= UNUSED_MS) journal.slowPages.delete(key);
     }
     for (const question of [...this.#questions.values()]) {
       const { awaits, journal: { share }, sinceMs } = question;

@@ -33,6 +33,7 @@ function scene(names: readonly SpaceId[]) {
   };
   const disk = { readMs: 1, reads: 0 };
   const network = { losesAnswers: false };
+  const leadership = { isLost: false };
   const logged: string[] = [];
   const readHeads: GroupOutputs['readHeads'] = ({ ranges, max }, done) => {
     const found = headsFound([...store]
@@ -50,7 +51,7 @@ function scene(names: readonly SpaceId[]) {
         share: () => shareWhere(PARTITIONS, (partition) => owners[partition] === group),
       },
     } as unknown as GroupContext,
-    term: () => `term ${group}`,
+    term: () => (leadership.isLost ? undefined : `term ${group}`),
     heldSpaces: () => [...held].filter((space) => ownerOf(space) === group),
     readWaitsFor: (space) => (held.has(space) ? 'a transaction' : undefined), rights: () => undefined,
     barriers: { ask: (ask) => void ('then' in ask && after(1, ask.then)) },
@@ -108,7 +109,7 @@ function scene(names: readonly SpaceId[]) {
     const news = () => answers.flatMap((answer) => ('code' in answer ? [] : [answer]));
     return { own, answers, news, heads, state, ask, marks: () => news().flatMap(({ mark }) => mark ?? []) };
   };
-  return { store, disk, network, logged, outdated, owners, servingGroups, held, watches, pass, commit, connect };
+  return { store, disk, network, leadership, logged, outdated, owners, servingGroups, held, watches, pass, commit, connect };
 }
 
 test('a long list comes in bounded answers, and lacks no commit that is made meanwhile', () => {
@@ -158,6 +159,20 @@ test('a slow list is read again if the cursor from before it is lost', () => {
   for (const space of names) commit(space);
   pass(100, 100);
   expect(client.news().at(-1)?.isListed).toBe(true);
+  expect(client.heads).toEqual(store);
+});
+
+test('a list arrives although the leaders lose their lead while the store reads it', () => {
+  const { store, disk, leadership, pass, connect } = scene(namesOf(20));
+  disk.readMs = 500;
+  const client = connect();
+  client.ask();
+  pass(3, 100);
+  leadership.isLost = true;
+  pass(10, 100);
+  expect(client.heads.size).toBe(0);
+  leadership.isLost = false;
+  pass(100, 100);
   expect(client.heads).toEqual(store);
 });
 
