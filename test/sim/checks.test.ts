@@ -1,6 +1,7 @@
 /** Gives small histories to the checks, to see what they refuse and what they excuse. */
 import { describe, expect, test } from 'vitest';
 import type { CommitEntry, Effect, ReplicaId, SpaceId, UpdateId } from '@oxbow/sdk/protocol';
+import { updateRecordKey } from '../../packages/sdk/src/replica/disk/store-keys.js';
 import { EventCounter } from '../checkers/history.js';
 import { AccessChecks } from './checks/access.js';
 import { SessionChecker, Truth } from './checks/checkers.js';
@@ -8,8 +9,9 @@ import { addCoverage, describeTally, emptyCoverage, type Tally } from './checks/
 import { Moments } from './checks/moments.js';
 import { OrderHistory } from './checks/order-history.js';
 import { countRequests, UndoChecks } from './checks/repeats.js';
+import { ProfileDisk } from './clients/profile-disk.js';
 import { Random } from './world/random.js';
-import { World } from './world/world.js';
+import { Process, World } from './world/world.js';
 
 const newTally = (): Tally => ({ examined: 0, excused: {} });
 const excusedIn = ({ excused }: Tally): number => Object.values(excused).reduce((sum, count) => sum + count, 0);
@@ -263,6 +265,42 @@ describe('an own update that is no longer pending, and has no commit under the i
 
   test('is refused if its receipt claims to know the outcome', () => {
     expect(readAfter(reissued, { isUnknown: false })).toThrow(MISSING);
+  });
+});
+
+describe('the disk of a profile that saves an update after one second', () => {
+  function wasBehind(replica: string, chosenMs: number): boolean {
+    const random = new Random(1);
+    const world = new World(random, false);
+    const faults = { meanMs: 1, slow: 0, tears: false, broken: 0 };
+    const disk = new ProfileDisk('ann', world, { random, faults });
+    const tab = new Process(world, 'tab', 0);
+    tab.start();
+    const id = idOf('own_1');
+    world.after(1_000, () => disk.storageFor(tab).open((opened) => {
+      if (!opened.ok) throw opened.error;
+      opened.value.write([
+        { kind: 'put', collection: 'meta', key: 'profile', value: '{"replica":"own"}' },
+        { kind: 'put', collection: 'updates', key: updateRecordKey('team', id), value: `\n${JSON.stringify({ id, lamport: 1 })}` },
+      ], () => undefined);
+    }));
+    world.run(2_000);
+    expect(disk.holds('team', id)).toBe(true);
+    const truth = new Truth();
+    truth.chosen(entryOf(1, replica), chosenMs);
+    return disk.wasBehind('team', truth);
+  }
+
+  test('was behind if the update was committed earlier', () => {
+    expect(wasBehind('own_1', 500)).toBe(true);
+  });
+
+  test('was not behind if the update was committed later', () => {
+    expect(wasBehind('own_1', 1_500)).toBe(false);
+  });
+
+  test('was not behind because of a commit of another profile', () => {
+    expect(wasBehind('other', 500)).toBe(false);
   });
 });
 

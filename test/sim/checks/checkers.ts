@@ -180,9 +180,14 @@ export class Truth {
     this.#workTold.add(id);
   }
 
+  /** The virtual time at which the commit was chosen. */
+  chosenMsOf(csn: number): number {
+    return this.#chosenMs[csn] ?? 0;
+  }
+
   /** How long ago the commit was chosen, in ms. */
   ageOf(csn: number, now: number): number {
-    return now - (this.#chosenMs[csn] ?? 0);
+    return now - this.chosenMsOf(csn);
   }
 
   /** True if somebody asked to undo the update. */

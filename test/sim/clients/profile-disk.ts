@@ -3,7 +3,7 @@
  * carries out transactions in order, even if the tab that asked for them is closed. Only the answer
  * needs the tab. If a tab crashes, its last transactions may or may not have happened.
  */
-import { OxbowError, type ReplicaId, type UpdateId } from '@oxbow/sdk/protocol';
+import { OxbowError, profileOf, type ReplicaId, type UpdateId } from '@oxbow/sdk/protocol';
 import { COLLECTIONS } from '../../../packages/sdk/src/drivers/storage/storage.js';
 import { StoreWitness } from '../../../packages/sdk/src/drivers/storage/store-witness.js';
 import type { WitnessPlace } from '../../../packages/sdk/src/drivers/storage/witness-place.js';
@@ -12,7 +12,7 @@ import type {
 } from '../../../packages/sdk/src/drivers/storage/storage.js';
 import { storeRenewalsMax } from '../../../packages/sdk/src/protocol/data/limits.js';
 import { spaceRange, type Records } from '../../../packages/sdk/src/replica/disk/store-keys.js';
-import { Violation } from '../checks/checkers.js';
+import { Violation, type Truth } from '../checks/checkers.js';
 import { diskDelayMs, type DiskFaults } from '../world/disk.js';
 import type { Random } from '../world/random.js';
 import type { StoreFaults } from '../swarm.js';
@@ -39,8 +39,8 @@ export class ProfileDisk {
   readonly #data = new Map<Collection, Map<string, string>>();
   /** Every id that this profile has ever had. A profile gets a new id when its store is new. */
   readonly #ids = new Set<string>();
-  /** Every record of updates that was ever written. */
-  readonly #updatesEver: (readonly [key: string, record: string])[] = [];
+  /** Every record of updates that was ever written, with the virtual time of that write. */
+  readonly #updatesEver: { readonly key: string; readonly value: string; readonly ms: number }[] = [];
   #isThere = false;
   /** The `localStorage` of the site. The browser may delete the store and keep this. */
   readonly #besides = new Map<string, string>();
@@ -154,8 +154,16 @@ export class ProfileDisk {
     return hasUpdate([...this.#table('updates')], space, id);
   }
 
-  everHeld(space: string, id: UpdateId): boolean {
-    return hasUpdate(this.#updatesEver, space, id);
+  /**
+   * True if an update of this profile was committed before it had been on this disk. A later write
+   * makes no difference, because a tab may have noticed by then that the server was ahead.
+   */
+  wasBehind(space: string, truth: Truth): boolean {
+    return truth.entries.some(({ id, csn }) => {
+      if (!this.everKnew(profileOf(id.replica))) return false;
+      const earlier = this.#updatesEver.filter(({ ms }) => ms <= truth.chosenMsOf(csn));
+      return !hasUpdate(earlier.map(({ key, value }) => [key, value]), space, id);
+    });
   }
 
   records(collection: Collection, space: string): Records {
@@ -288,7 +296,7 @@ export class ProfileDisk {
 
   #put(collection: Collection, key: string, value: string): void {
     this.#table(collection).set(key, value);
-    if (collection === 'updates') this.#updatesEver.push([key, value]);
+    if (collection === 'updates') this.#updatesEver.push({ key, value, ms: this.#world.now });
     if (collection !== 'meta') return;
     const id = /"replica":"([^"]+)"/.exec(value)?.[1];
     if (id !== undefined) this.#ids.add(id);

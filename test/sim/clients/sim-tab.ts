@@ -675,7 +675,7 @@ export class SimTab implements Viewer, Customer {
    */
   #checkIdentity(space: TabSpace): void {
     const { open: { name, replica } } = space;
-    const { profile, setting: { swarm: { restore, browsers: { store } } } } = this.#parts;
+    const { profile, setting: { swarm: { restore, spaces, browsers: { store } } } } = this.#parts;
     // If a tab was frozen before the id of the profile was on disk, another tab may have stored
     // another id. The first tab then takes over that one.
     if (!profile.disk.everKnew(space.profileId)) space.profileId = replica.profile;
@@ -684,7 +684,9 @@ export class SimTab implements Viewer, Customer {
     const mayBeRenamed = restore !== undefined || store.evicted > 0 || store.deletedEveryMs > 0 || profile.hasCarriedInVain;
     const isOther = replica.profile !== space.profileId || !isTabOf(space.profileId, replica.replica);
     if (mayBeRenamed || (replica.lost === undefined && !isOther)) return;
-    if (this.#hasSentUnsaved(space)) return;
+    // Only the space with the unsaved updates doubts its id, but the others take the new one too.
+    const causes = replica.lost === undefined ? spaces : [name];
+    if (causes.some((cause) => this.#hasSentUnsaved(cause))) return;
     throw new Violation('each tab keeps its own id', `${this.name} in ${name}: ${replica.lost ?? 'another id'}`);
   }
 
@@ -692,10 +694,9 @@ export class SimTab implements Viewer, Customer {
    * A leader tab that can't save for long sends its updates unsaved. The next leader tab then finds
    * commits under the profile's id that the disk lacks, as if the disk had been set back.
    */
-  #hasSentUnsaved({ open: { name }, profileId }: TabSpace): boolean {
+  #hasSentUnsaved(space: string): boolean {
     const { profile: { disk }, setting: { swarm } } = this.#parts;
-    return swarm.browsers.isPhone === true && this.#truthOf(name).entries.some(({ id }) =>
-      isTabOf(profileId, id.replica) && !disk.everHeld(name, id));
+    return swarm.browsers.isPhone === true && disk.wasBehind(space, this.#truthOf(space));
   }
 
   #trace(what: string): void {
