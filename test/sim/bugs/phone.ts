@@ -34,7 +34,7 @@ export const PHONE_BUGS: readonly PlantedBug[] = inScene(PHONE, [
     what: 'a tab that could not save calls its storage healthy as soon as it has lost the disk',
     breaks: 'health says why an update is not saved',
     file: `${tabs}/tab-host.ts`,
-    find: 'this.storage.failing ? this.#tabs.awaitedSaves : []',
-    put: '[]',
+    find: 'if (this.storage.failing) this.#markOverdue();',
+    put: '',
   },
 ]);

@@ -754,6 +754,34 @@ describe('tabs of one profile', () => {
     expect(results).toEqual([succeeded(undefined)]);
   });
 
+  test.each(['store-failed', 'store-full'] as const)('keep reporting an unsaved update when the leader tab stops reporting %s', async (code) => {
+    let broken: unknown;
+    const { start, pass } = profile({ storage: memoryWith((store) => {
+      broken ??= store;
+      const write = store.write.bind(store);
+      // The first leader tab fails to write the update, and the next one gets no answer.
+      store.write = (...asked) => {
+        if (!JSON.stringify(asked[0]).includes('bump')) write(...asked);
+        else if (store === broken) asked[1](failed(new OxbowError(code, 'The disk is broken.')));
+      };
+    }) });
+    const first = await start();
+    const second = await start();
+    const third = await start();
+    const space = await third.open();
+    first.host.goOffline();
+    const receipt = space.mutate('bump', { id: 'n' }, 1);
+    await pass(6_500);
+    expect(third.host.storage.failing?.code).toBe(code);
+
+    second.host.takeLead();
+    for (let ms = 0; ms < 3_000; ms += 250) {
+      await pass(250);
+      expect([receipt.stage, third.host.storage.failing?.code]).toEqual(['local', 'leader-tab-silent']);
+    }
+    expect(second.host.isLeaderTab).toBe(true);
+  });
+
   test('continue while the store does not answer, and lose or repeat nothing if it answers later', async () => {
     let held: (() => void)[] | undefined;
     const { start, settle, pass, server, storage } = profile({ storage: memoryWith((store) => {

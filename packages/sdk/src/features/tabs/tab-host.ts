@@ -97,8 +97,11 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
   #toldUnsynced = 0;
   /** What was reported when this tab could not take over the store. */
   #riseFailure: Stall | undefined;
-  /** What was overdue when this tab got or lost the disk. It stays so until it is really saved. */
-  #overdueSaves: readonly string[] = [];
+  /**
+   * For how many ticks each of `awaitedSaves` has waited. The election's count is no substitute,
+   * because it starts again whenever this tab waits for something else, even if nothing was saved.
+   */
+  #saveTicks = new Map<string, number>();
   #closing: ((error: OxbowError | undefined) => void) | undefined;
   /** The callback of `close` while this tab has the disk and saves the last changes. */
   #ending: ((error: OxbowError | undefined) => void) | undefined;
@@ -164,11 +167,20 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
 
   #tick(): void {
     if (this.phase === 'closed') return;
-    const { isOverdue } = this.#election;
+    const whyUnsaved = this.#whyUnsaved;
+    const saves = this.#tabs?.awaitedSaves ?? [];
+    this.#saveTicks = new Map(saves.map((save) => [save, (this.#saveTicks.get(save) ?? -1) + 1]));
     const status = this.#tabs?.status;
     const suitsBetter = status && suitsServerBetter(this.config.app.version, status);
     this.#election.tick(this.#tabs?.awaitedWork ?? ['the start'], suitsBetter);
-    if (this.#tabs !== undefined && isOverdue !== this.#election.isOverdue) this.machine.onHealth();
+    if (whyUnsaved !== this.#whyUnsaved) this.machine.onHealth();
+  }
+
+  /** What is reported when this tab gets or loses the disk stays so until it is really saved. */
+  #markOverdue(): void {
+    for (const save of this.#tabs?.awaitedSaves ?? []) {
+      this.#saveTicks.set(save, limits.tabOverdueTicks);
+    }
   }
 
   #watchState(frontLock: string): void {
@@ -244,7 +256,7 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
   #risen(): void {
     this.#isLeading = true;
     this.#riseFailure = undefined;
-    this.#overdueSaves = (this.#whyUnsaved && this.#tabs?.awaitedSaves) ?? [];
+    if (this.#whyUnsaved) this.#markOverdue();
     this.#election.risen();
     this.#announce();
     for (const space of this.waiting.keys()) this.bring(space);
@@ -359,7 +371,7 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
     const { store } = this;
     if (this.#tabs !== undefined) {
       this.#toldUnsynced = this.unshared.unsynced;
-      this.#overdueSaves = this.storage.failing ? this.#tabs.awaitedSaves : [];
+      if (this.storage.failing) this.#markOverdue();
     }
     this.store = undefined;
     this.#isLeading = false;
@@ -671,10 +683,12 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
 
   /** Set if updates of this tab have waited too long for a leader tab to save them. */
   get #whyUnsaved(): Stall | undefined {
-    const isOverdue = this.#election.isOverdue
-      || this.#overdueSaves.some((save) => this.#tabs?.awaitedSaves.includes(save));
-    if (!isOverdue || this.#tabs?.isKept !== false) return undefined;
-    return this.#riseFailure ?? NOT_SAVED;
+    const tabs = this.#tabs;
+    // A full disk is not the leader tab's fault, and closing that tab would not help.
+    if (tabs?.isKept !== false || tabs.status?.storage.failing === 'store-full') return undefined;
+    const isOverdue = this.#election.isOverdue || tabs.awaitedSaves.some((save) =>
+      (this.#saveTicks.get(save) ?? 0) >= limits.tabOverdueTicks);
+    return isOverdue ? this.#riseFailure ?? NOT_SAVED : undefined;
   }
 
   get #leadersStorage(): ReplicaHost<A>['storage'] {
