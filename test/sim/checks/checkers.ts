@@ -6,7 +6,9 @@
  * recorded them. The checks compare what clients and servers show with it.
  */
 import { MIGRATION_TABLE } from '@oxbow/sdk/internal';
-import { FILE_TABLE, FORM_TABLE, formIn, keyValue, neededBy, OUTCOME_TABLE, TRANSACT } from '@oxbow/sdk/model';
+import {
+  FILE_TABLE, FORM_TABLE, formIn, keyValue, neededBy, OUTCOME_TABLE, TRANSACT, type AppDefinition,
+} from '@oxbow/sdk/model';
 import {
   updateKey, type CommitEntry, type Effect, type ReplicaId, type Update, type UpdateId,
 } from '@oxbow/sdk/protocol';
@@ -412,8 +414,14 @@ function repeatsRetry({ entries }: Truth, entry: CommitEntry): boolean {
     outcome.kind !== 'rejected' && areEqual(body?.needs?.retries, retries) && areEqual(outcome, entry.outcome));
 }
 
-/** Peers get no detail of a mutation with other spaces, or with `server` rules as `arrange` has. */
-const hasPrivateDetail = (name: string): boolean => OVER_SPACES.has(name) || name === 'arrange';
+/**
+ * Peers get no detail of a mutation that uses other spaces or has `server` rules. The work of
+ * `transact` is such a mutation, although no app defines it.
+ */
+function hasPrivateDetail(app: AppDefinition, name: string): boolean {
+  const mutation = app.definitions.get(name);
+  return name === TRANSACT || mutation?.spaces !== undefined || mutation?.server !== undefined;
+}
 
 /** True if the update was rejected because it was written before the space was deleted. */
 const isForDeleted = ({ outcome }: CommitEntry): boolean =>
@@ -516,7 +524,9 @@ export function checkJoined(
 export function checkReceipt(truth: Truth, receipt: {
   readonly id: UpdateId; readonly name: string; readonly args: unknown; readonly at: number;
   readonly outcome: { readonly kind: string; readonly was?: { readonly kind: string } };
-}, { isFromBundle = false, hasPeers = false } = {}): void {
+}, { app, hasPeers, isFromBundle = false }: {
+  readonly app: AppDefinition; readonly hasPeers: boolean; readonly isFromBundle?: boolean;
+}): void {
   const key = updateKey(receipt.id);
   // After the server was restored from a backup, a receipt still says what it said before. So look
   // into the older histories, too.
@@ -531,12 +541,14 @@ export function checkReceipt(truth: Truth, receipt: {
   if (was !== undefined) {
     const isLost = truth.histories.some((each) => each.get(key) === undefined);
     must(isLost, 'a receipt tells the truth', () => `${key} is rolled back, but in every log`);
-    return checkReceipt(truth, { id, name, args, at, outcome: was }, { isFromBundle, hasPeers });
+    return checkReceipt(truth, { id, name, args, at, outcome: was }, { app, hasPeers, isFromBundle });
   }
+  // A deputy has not got the details of other users' rejections, so its history lacks them. Nor
+  // has the writer of a bundle, nor a peer if the detail is private (private-details.ts).
+  const mayBeFromPeer = hasPeers && hasPrivateDetail(app, name);
+  const isBare = (truth.hasBranches || isFromBundle || mayBeFromPeer) && !('detail' in receipt.outcome);
   if (entry !== undefined && isForDeleted(entry)) {
-    // A peer may bring the commit first, and peers never get a private detail (private-details.ts).
-    const isBare = hasPrivateDetail(receipt.name) && !('detail' in receipt.outcome);
-    const expected = isBare ? { kind: 'rejected', code: SPACE_DELETED } : entry.outcome;
+    const expected = isBare && hasPrivateDetail(app, name) ? { kind: 'rejected', code: SPACE_DELETED } : entry.outcome;
     must(canonical(expected) === canonical(receipt.outcome), 'a receipt tells the truth', () =>
       `${key}: ${canonical(entry.outcome)} / ${canonical(receipt.outcome)}`);
     return;
@@ -546,10 +558,6 @@ export function checkReceipt(truth: Truth, receipt: {
     && !(entry !== undefined && isUnentitled(entry));
   const callOf = (call: { name: string; args: unknown; at: number } | undefined): unknown =>
     [call?.name, hasArgs ? presentArgs(call?.args) : call?.at];
-  // A deputy has not got the details of other users' rejections, so its history lacks them. Nor
-  // has the writer of a bundle, nor a peer if the detail is private.
-  const mayBeFromPeer = hasPeers && hasPrivateDetail(receipt.name);
-  const isBare = (truth.hasBranches || isFromBundle || mayBeFromPeer) && !('detail' in receipt.outcome);
   const committed = canonical([callOf(entry?.body), entry && isBare ? withoutDetail(entry.outcome) : entry?.outcome]);
   const told = canonical([callOf(receipt), receipt.outcome]);
   must(committed === told, 'a receipt tells the truth', () => `${key}: ${committed} / ${told}`);
@@ -563,11 +571,12 @@ export function checkReceipt(truth: Truth, receipt: {
  * There is an exception: two updates can have the same id. A replica cannot distinguish them if it
  * has received all rows instead of single commits.
  */
-export function checkCarried(truth: Truth | undefined, { client, updates, receipt, hasReadBundle, hasPeers }: {
+export function checkCarried(truth: Truth | undefined, { app, client, updates, receipt, hasReadBundle, hasPeers }: {
+  readonly app: AppDefinition;
   readonly client: string;
   /** Another user's bundle has the commits without the details of rejections. */
   readonly hasReadBundle?: boolean;
-  /** So has a peer, if the update has used other spaces. */
+  /** So has a peer, if the detail is private. */
   readonly hasPeers?: boolean;
   readonly updates: readonly Update[];
   /** The receipt of the last update. */
@@ -586,7 +595,7 @@ export function checkCarried(truth: Truth | undefined, { client, updates, receip
   // If the server was restored and has lost the update, its author decides whether to repeat it. So
   // no outcome is expected.
   if (last === undefined || ['unknown', 'rolled-back'].includes(receipt.outcome.kind)) return;
-  const mayBeBare = hasReadBundle || (hasPeers && hasPrivateDetail(last.name));
+  const mayBeBare = hasReadBundle || (hasPeers && hasPrivateDetail(app, last.name));
   const outcomes = [...truth?.asked(last) ?? [], ...truth?.tooOld(last) ?? []]
     .flatMap(({ outcome }) => (mayBeBare ? [outcome, withoutDetail(outcome)] : [outcome])).map((one) => canonical(one));
   must(outcomes.includes(told), 'a receipt tells the truth', () =>

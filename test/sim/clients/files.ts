@@ -123,7 +123,7 @@ export class Drawer {
     for (const [program, all] of this.#taken) {
       for (const { space, updates, receipt } of all) {
         checkCarried(truths.get(space), {
-          client: program.name, updates, receipt, hasReadBundle: program.readBundleAtMs !== undefined,
+          app: program.app, client: program.name, updates, receipt, hasReadBundle: program.readBundleAtMs !== undefined,
           hasPeers: this.#parts.nearby !== undefined,
         });
       }

@@ -3,7 +3,7 @@
  * and starts again. Everything that the replica receives and shows is checked.
  */
 import { Guard } from '@oxbow/sdk/guard';
-import { TRANSACT } from '@oxbow/sdk/model';
+import { TRANSACT, type AppDefinition } from '@oxbow/sdk/model';
 import { limits, OxbowError, updateKey, type SpaceId, type UpdateId, type Update } from '@oxbow/sdk/protocol';
 import { ReplicaHost } from '../../../packages/sdk/src/host/replica-host.js';
 import type { Receipt } from '../../../packages/sdk/src/replica/log/receipt.js';
@@ -134,6 +134,11 @@ export class SimProgram implements Viewer, Customer {
     this.#ownCommits = new OwnCommits(parts.setting);
     this.#logTrims = new LogTrims(parts.setting, name);
     this.#cashier = new Cashier({ setting: parts.setting, process: this.process, random: random.fork('cashier') });
+  }
+
+  /** The app in the version that the program runs now. */
+  get app(): AppDefinition {
+    return appOf(this.#parts.setting.swarm, this.version);
   }
 
   get host(): ReplicaHost<typeof app> | undefined {
@@ -797,7 +802,11 @@ export class SimProgram implements Viewer, Customer {
       }
       if (receipt.stage !== 'committed') return;
       const truth = truthOf(setting, space);
-      checkReceipt(truth, receipt, { isFromBundle: this.readBundleAtMs === setting.world.now, hasPeers: setting.swarm.mesh !== undefined });
+      checkReceipt(truth, receipt, {
+        app: this.app,
+        hasPeers: setting.swarm.mesh !== undefined,
+        isFromBundle: this.readBundleAtMs === setting.world.now,
+      });
       if (receipt.outcome.kind === 'unknown') {
         if (learnsOutcomes(setting.swarm) && !truth.wasErased && !this.#mayBeOfCopy(receipt, space)) {
           throw new Violation('an author learns the outcome of each update', `${updateKey(receipt.id)} at ${this.name}`);

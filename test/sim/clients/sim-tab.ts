@@ -635,7 +635,8 @@ export class SimTab implements Viewer, Customer {
     const order = this.#parts.setting.orders.get(space);
     if (receipt.outcome.kind !== 'unknown') {
       order?.settled(receipt, truth.of(this.#host.machine.space(spaceId(space))?.head.history ?? ''));
-      return checkReceipt(truth, receipt, { hasPeers: this.#parts.setting.swarm.mesh !== undefined });
+      const { swarm } = this.#parts.setting;
+      return checkReceipt(truth, receipt, { app: appOf(swarm, this.version), hasPeers: swarm.mesh !== undefined });
     }
     order?.forgotten(receipt);
     const made = madeAs(first, receipt);
