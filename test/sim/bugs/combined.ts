@@ -79,7 +79,7 @@ const bugs: readonly CombinedBug[] = [
     features: ['several spaces', 'closed spaces', 'erasure'],
     faults: { programs: { skewMs: 0, offlineEveryMs: 500 }, sharing: { unopened: 0.5, eraseEveryMs: 1_500 } },
     file: 'packages/server/src/space/admission.ts',
-    find: '      || isMadeBefore(deleted, { at }, now);',
+    find: '      || isMadeBefore(deleted, { at }, now, history);',
     put: ';',
   },
   {

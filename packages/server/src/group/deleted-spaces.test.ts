@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import type { Update } from '@oxbow/sdk/protocol';
+import type { Context, Update } from '@oxbow/sdk/protocol';
 import { TestGroups } from './testing/test-groups.js';
-import { replicaOf, spaceOf } from './testing/test-server.js';
+import { HISTORY, replicaOf, spaceOf } from './testing/test-server.js';
 
 const DELETED = { kind: 'rejected', code: 'space-deleted', detail: { space: 'home/bob' } };
 const APPLIED = { kind: 'applied' };
@@ -66,6 +66,16 @@ describe.each([
     expect(give({ context: { ...having(50), csn: 2, dates } })).toEqual(DELETED);
   });
 
+  it('is rejected if its author had rows of a lost history, whose numbers and dates were ahead', () => {
+    const { give, after, rows } = afterDeletion();
+    const bob = spaceOf('home/bob');
+    const knownIn = (history: string) =>
+      ({ ...having(50), dates: { [bob]: after + HOUR_MS }, histories: { [bob]: history } });
+    expect(give({ context: knownIn('lost') })).toEqual(DELETED);
+    expect(rows('home/bob')).toEqual([]);
+    expect(give({ context: knownIn(HISTORY) })).toEqual(APPLIED);
+  });
+
   it('is rejected only once if its author has a clock that is behind', () => {
     const { give } = afterDeletion();
     expect(give({ context: { csn: 1, vector: {} }, at: 0 })).toEqual(DELETED);
@@ -124,6 +134,44 @@ it('updates of a device that never had their deleted home are judged by their ti
   expect(stored?.entries.filter(({ user }) => user === 'ann').map(({ outcome }) => outcome))
     .toEqual([{ kind: 'rejected', code: 'space-deleted' }, APPLIED]);
   expect(JSON.stringify(stored)).not.toContain('private');
+});
+
+describe('an update whose home was deleted by a restored server with a slow clock', () => {
+  const home = spaceOf('home/bob');
+  function outcomeOf(known: (at: number) => Partial<Context>, outdated: string[] = []) {
+    const groups = new TestGroups([[home]]);
+    const server = groups.of(home);
+    const bob = server.client('r2', 'bob').open(home);
+    bob.bring(home, bob.update('add', { id: 'c', by: 1 }));
+    groups.settle(500);
+    server.outdated = outdated;
+    server.machine.erase(home, 'space', 1, server.now);
+    groups.settle(500);
+    const at = server.now + HOUR_MS;
+    const ann = server.client('r1', 'ann').open(home);
+    ann.bring(home, ann.update('add', { id: 'c', by: 1 }, {
+      context: { csn: 3, vector: {}, spaces: { [home]: 50 }, dates: { [home]: at }, ...known(at) },
+      at, formerly: { replica: replicaOf('r0'), seq: 1 },
+    }));
+    groups.settle(500);
+    const { entries = [], deleted } = server.store.stored(home) ?? {};
+    return { outcome: entries.find(({ user }) => user === 'ann')?.outcome, deleted };
+  }
+  const REJECTED = { kind: 'rejected', code: 'space-deleted' };
+
+  it('is rejected if it was made in the lost history, but not in the present one', () => {
+    expect(outcomeOf(() => ({ histories: { [home]: 'lost' } })).outcome).toEqual(REJECTED);
+    expect(outcomeOf(() => ({ histories: { [home]: HISTORY } })).outcome).toEqual(APPLIED);
+  });
+
+  it('is rejected if it had a commit in the lost history', () => {
+    const place = { history: 'lost', us: 1, after: {}, csns: { [home]: 51 } };
+    expect(outcomeOf((at) => ({ was: { ...place, at } })).outcome).toEqual(REJECTED);
+  });
+
+  it('finds no history in the deletion if an older node would have stored it differently', () => {
+    expect(outcomeOf(() => ({}), ['n2']).deleted).toEqual({ csn: 3, at: expect.any(Number) });
+  });
 });
 
 it('a reissued update of a deleted home is judged by the commit that its author had at first', () => {

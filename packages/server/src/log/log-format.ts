@@ -21,6 +21,7 @@
  * | 6 | groups with many slots and regroupings in the map, and the word `encodeFormat` |
  * | 7 | `.file` rows, whose marks a leader must clear (space/space-files.ts) |
  * | 8 | the commits of an import, which a leader must hide (space/import-mark.ts) |
+ * | 9 | deletions that name their history (space/store/erasure.ts) |
  *
  * Programs of format 0 also stop at the `!`, because they take the entry for a damaged batch.
  * Programs of format 1 stop at `!2`, and those of format 3 at `!4` and `!5`, because no
@@ -29,7 +30,7 @@
 import { OxbowError } from '@oxbow/sdk/protocol';
 
 /** The newest format that this program reads. */
-export const LOG_FORMAT = 8;
+export const LOG_FORMAT = 9;
 /**
  * The first format with updates that write to several spaces. Such an update has a part in each
  * space.
@@ -43,6 +44,8 @@ export const SLOTS_FORMAT = 6;
 export const FILES_FORMAT = 7;
 /** The first format with imports. */
 export const IMPORT_FORMAT = 8;
+/** The first format in which a deletion names its history. */
+export const DELETION_HISTORY_FORMAT = 9;
 
 const MARK = '!';
 /**

@@ -32,7 +32,9 @@ import {
   Decider, NO_EFFECTS, withBuildsOn, withoutEffects, writtenIn, type DeciderConfig, type Decision,
   type Elsewhere, type PartElsewhere, type PartsElsewhere,
 } from './decision.js';
-import { ANY_USER, isMadeBefore, SPACE_DELETED, type Deletion } from './store/erasure.js';
+import {
+  ANY_USER, historyKnownBy, isMadeBefore, SPACE_DELETED, type Deletion,
+} from './store/erasure.js';
 import { IMPORT, importMarkOf } from './import-mark.js';
 import { IndexedRows } from './running/indexed-rows.js';
 import { keptFactorOf, RecentLog, type RecentLogBounds } from './store/recent-log.js';
@@ -256,7 +258,7 @@ export class SpaceActor {
       ?? (isOnlyMirrored ? 0 : this.#head.csn - entries.length);
     this.admission = new Admission({
       space, ledger, chosenCsn, app: config.app, limits: config.limits, deleted: this.#deleted,
-      code: config.code, isErased: (update) => this.#isErased(this.#lostCommitOf(update)),
+      history, code: config.code, isErased: (update) => this.#isErased(this.#lostCommitOf(update)),
       isUndone: (update, user) => this.#isUndone(update, user),
       headCsn: () => this.#head.csn, knowsKey: (key) => keyRowIn(this.#tables, key) !== undefined,
     });
@@ -530,7 +532,8 @@ export class SpaceActor {
   whyNot(effects: readonly Effect[], visit: Visit, now: number): Rejection['why'] | undefined {
     const { made, workId } = visit;
     if (workId !== undefined && hasRun(this.#tables, workId)) return 'repeated';
-    if (this.#deleted && made && isMadeBefore(this.#deleted, made, now)) return 'deleted';
+    const { history = '' } = this.#config;
+    if (this.#deleted && made && isMadeBefore(this.#deleted, made, now, history)) return 'deleted';
     if (effects.length > 0 && this.#isErased(made?.lost)) return 'deleted';
     if (this.#review.isPartTooLate(effects, visit)) return 'too-late';
     return this.#size.whyFull(effects)
@@ -561,15 +564,17 @@ export class SpaceActor {
     const { context, formerly, needs } = update;
     const at = calledAt(update);
     const { undoes } = needs ?? {};
+    const knownIn = historyKnownBy(context, space);
     // An undo brings back rows from before the update that it undoes, so it is as old as that one.
-    if (undoes !== undefined) return { at: this.commitOf(undoes)?.at ?? 0 };
-    const [csn, knownAt] = [context.spaces?.[space], context.dates?.[space]];
+    if (undoes !== undefined) return { at: this.commitOf(undoes)?.at ?? 0, knownIn };
+    const knownAt = context.dates?.[space];
+    const made = { csn: context.spaces?.[space], at, knownAt, knownIn };
     // A reissued update follows newer commits of its home than its author had. Older clients do not
     // tell the date, so the author's clock counts, too.
-    if (formerly !== undefined) return { csn, at, knownAt: Math.min(knownAt ?? at, at) };
-    if (context.csn === this.#chosenCsn) return { csn, at, knownAt, afterAt: this.#chosenAt ?? 0 };
+    if (formerly !== undefined) return { ...made, knownAt: Math.min(knownAt ?? at, at) };
+    if (context.csn === this.#chosenCsn) return { ...made, afterAt: this.#chosenAt ?? 0 };
     const seen = this.#recent.after(context.csn - 1, 1);
-    return { csn, at, knownAt, afterAt: seen === 'trimmed' ? 0 : seen[0]?.at };
+    return { ...made, afterAt: seen === 'trimmed' ? 0 : seen[0]?.at };
   }
 
   /** The commit of an update, chosen or not, if it is still in memory. */

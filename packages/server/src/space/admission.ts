@@ -8,7 +8,7 @@ import { calledAt, limits as protocolLimits } from '@oxbow/sdk/protocol';
 import type { ReplicaId, SpaceId, Update } from '@oxbow/sdk/protocol';
 import type { Author } from './ledger/author.js';
 import type { CallKey } from './ledger/call-keys.js';
-import { isMadeBefore, SPACE_DELETED, type Deletion } from './store/erasure.js';
+import { historyKnownBy, isMadeBefore, SPACE_DELETED, type Deletion } from './store/erasure.js';
 import type { Ledger } from './ledger/ledger.js';
 import type { AppCode } from './running/app-code.js';
 import { SERVER_REPLICA } from './running/migrate.js';
@@ -40,6 +40,7 @@ export interface AdmissionParts {
   readonly limits: AdmissionBounds;
   readonly ledger: Ledger;
   readonly deleted: Deletion | undefined;
+  readonly history: string;
   /** True if the update had a commit before the space's history was last erased. */
   readonly isErased: (update: Update) => boolean;
   /** True if a restore without a recovery has taken the update's last commit back. */
@@ -174,15 +175,16 @@ export class Admission {
    * its author had at first. Older clients do not say that, so its time counts, too.
    */
   #isForDeleted(update: Update, now: number): boolean {
-    const { deleted, space } = this.#parts;
+    const { deleted, space, history } = this.#parts;
     if (deleted === undefined) return false;
     const { id, context, formerly } = update;
     const at = calledAt(update);
     const first = { csn: context.spaces?.[space] ?? Infinity, at, knownAt: context.dates?.[space] };
-    if (isMadeBefore(deleted, first, now)) return true;
+    const knownIn = historyKnownBy(context, space);
+    if (isMadeBefore(deleted, { ...first, knownIn }, now, history)) return true;
     if (context.csn >= deleted.csn) return formerly !== undefined && at < deleted.at;
     return context.csn > 0 || this.#ledger.isFromBeforeDeletion(id.replica)
-      || isMadeBefore(deleted, { at }, now);
+      || isMadeBefore(deleted, { at }, now, history);
   }
 
   /**

@@ -47,6 +47,8 @@ export interface Made {
    * a restore, the author's commits may have higher numbers than the deletion.
    */
   readonly knownAt?: number | undefined;
+  /** The history in which the author knew that space. Undefined if that is not known. */
+  readonly knownIn?: string | undefined;
   /** The update was made after this time, as a server's clock has measured it. Default: 0. */
   readonly afterAt?: number | undefined;
   /** In a recovery: the commit that the update had in that space, and its date. */

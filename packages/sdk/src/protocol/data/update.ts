@@ -46,6 +46,11 @@ export interface Context {
    */
   readonly dates?: Readonly<Record<SpaceId, number>> | undefined;
   /**
+   * The histories of those commits, which are added like `dates`. Unlike a date, a history is right
+   * even if the clock of a restored server is behind. Commits leave it out.
+   */
+  readonly histories?: Readonly<Record<SpaceId, string>> | undefined;
+  /**
    * The pending updates of other devices that the author had seen, by their first ids. It is set if
    * `vector` cannot name them, and in a reissued update. The server waits for them only for a
    * while, because their authors may be gone. Commits leave it out.

@@ -348,6 +348,10 @@ function readContext(value: unknown, at: number): Context {
   if (fields.aheadMs !== undefined) context.aheadMs = integer(fields.aheadMs, 'aheadMs', 1, at);
   if (fields.spaces !== undefined) context.spaces = vector(fields.spaces, 'spaces', spaceId);
   if (fields.dates !== undefined) context.dates = vector(fields.dates, 'dates', spaceId);
+  if (fields.histories !== undefined) {
+    context.histories = Object.fromEntries(Object.entries(fieldsOf(fields.histories, 'histories'))
+      .map(([space, history]) => [spaceId(space, 'histories'), replicaId(history, 'histories')]));
+  }
   if (fields.awaited !== undefined) context.awaited = vector(fields.awaited, 'awaited');
   if (fields.seen !== undefined) {
     context.seen = list(fields.seen, 'seen', limits.awaitedMax, readSeen);

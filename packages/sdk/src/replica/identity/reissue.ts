@@ -7,7 +7,7 @@ import { neededBy } from '../../model/index.js';
 import { needing } from '../../model/run/needs.js';
 import { awaitedMax } from '../../protocol/data/limits.js';
 import { explain } from '../../protocol/data/explain.js';
-import { byReplica, highest, invariant, isTabOf, updateKey } from '../../protocol/index.js';
+import { byReplica, highest, invariant, isTabOf, realHistory, updateKey } from '../../protocol/index.js';
 import type {
   CommitEntry, Context, FormerPlace, Needs, ReplicaId, SpaceId, Update, UpdateId, VersionVector,
 } from '../../protocol/index.js';
@@ -211,11 +211,12 @@ const NEXT_MAX = 16;
 function contextAfter(
   old: Update, { context, space }: Issuer, rest: Rest | undefined, awaited: VersionVector = {},
 ): Context {
-  const { csn, aheadMs, spaces, dates, seen, lost, was, sawFailedRow, isUnsure } = old.context;
+  const { csn, aheadMs, spaces, dates, histories, seen, lost, was, sawFailedRow, isUnsure } =
+    old.context;
   const known = csn > 0 ? { [space]: csn, ...spaces } : spaces;
   return {
     ...context, awaited, seen, ...(aheadMs !== undefined && { aheadMs }),
-    ...(sawFailedRow && { sawFailedRow }),
+    ...(sawFailedRow && { sawFailedRow }), ...(histories && { histories }),
     ...(known && { spaces: known }), ...(dates && { dates }), ...(lost && { lost }),
     // Nobody has watched for a commit under the first id since the last reissue or export.
     ...((old.formerly ?? isUnsure ?? old.rescued) && { isUnsure: true }),
@@ -224,12 +225,17 @@ function contextAfter(
 }
 
 /**
- * The update with the date of the last commit that this replica has. Call it before the update
- * meets another history, in which the number of that commit means nothing.
+ * The update with the date and the history of the last commit that this replica has. Call it before
+ * the update meets another history, in which the number of that commit means nothing.
  */
-export function dated(update: Update, { space, at }: { space: string; at: number }): Update {
-  const { context } = update;
+export function dated(
+  update: Update, { space, at, history }: { space: string; at: number; history?: string },
+): Update {
+  let { context } = update;
   if (at === 0) return update;
+  if (history) {
+    context = { ...context, histories: { [space]: realHistory(history), ...context.histories } };
+  }
   return { ...update, context: { ...context, dates: { [space]: at, ...context.dates } } };
 }
 

@@ -228,7 +228,7 @@ test('an update is not rolled back if the other side of a split has committed it
   expect(lost(ledgerOf(id, formerly), ledgerOf(formerly))).toBe(1);
 });
 
-test('a waiting update keeps the number and date of the commit that its author had, over restores and restarts', () => {
+test('a waiting update keeps the number, date and history of the commit that its author had, over restores and restarts', () => {
   const world = new Restored();
   const { one, primary } = world;
   for (const id of '123') world.put(id);
@@ -243,7 +243,7 @@ test('a waiting update keeps the number and date of the commit that its author h
   one.write();
   world.restore(1);
   expect(one.space.tentative.map(({ context }) => context))
-    .toEqual([{ csn: 1, vector: {}, awaited: {}, isUnsure: true, spaces: { shelves: csn }, dates: { shelves: at } }]);
+    .toEqual([{ csn: 1, vector: {}, awaited: {}, isUnsure: true, histories: { shelves: 'h' }, spaces: { shelves: csn }, dates: { shelves: at } }]);
 });
 
 test('the repetition of a lost commit is as old as that commit', () => {

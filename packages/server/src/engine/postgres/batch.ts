@@ -3,7 +3,7 @@ import {
   appliedEntry, invariant, storedEntry,
   type AppliedEntry, type CommitEntry, type LedgerLine, type SpaceId,
 } from '@oxbow/sdk/protocol';
-import { ANY_USER, erasureEntry, type Erasure } from '../../space/store/erasure.js';
+import { ANY_USER, deletionBy, erasureEntry, type Erasure } from '../../space/store/erasure.js';
 import { SERVER_REPLICA } from '../../space/running/migrate.js';
 import type { SpaceEntries } from '../../space/store/state-store.js';
 import { ifReadable } from '../../space/store/stored-commits.js';
@@ -80,7 +80,7 @@ export function erasureBatch(
   if (last === undefined) return EMPTY_BATCH;
   const own = ledger.find((line) => line?.replica === SERVER_REPLICA);
   const entry = erasureEntry(erasure, headOf(last), own);
-  const deleted = what === 'space' ? { csn: entry.csn, at: entry.at } : undefined;
+  const deleted = what === 'space' ? deletionBy(erasure, entry) : undefined;
   const commit = recordOf(space, appliedEntry(entry), timestampUs);
   return { ...EMPTY_BATCH, commits: [commit], erasure: { space, what, deleted } };
 }

@@ -5,7 +5,7 @@
 import { FORM_TABLE } from '@oxbow/sdk/model';
 import type { CommitEntry, LedgerLine, SpaceId } from '@oxbow/sdk/protocol';
 import { decodeEntry, encodeEntry, ledgerLineOf } from '@oxbow/sdk/protocol';
-import { ANY_USER, erasureEntry, type Deletion, type Erasure } from '../../space/store/erasure.js';
+import { ANY_USER, deletionBy, erasureEntry, type Deletion, type Erasure } from '../../space/store/erasure.js';
 import { SERVER_REPLICA } from '../../space/running/migrate.js';
 import type { SpaceEntries, SpaceHead, StoredSpace } from '../../space/store/state-store.js';
 import type { TransactionRecord } from '../../transactions/log-records.js';
@@ -91,7 +91,7 @@ export class TestStore {
     state.entries.length = 0;
     state.head = { ...state.head, csn: entry.csn - 1 };
     if (erasure.what === 'space') {
-      state.deleted = { csn: entry.csn, at: entry.at };
+      state.deleted = deletionBy(erasure, entry);
       for (const [place, { table }] of state.rows) if (table !== FORM_TABLE) state.rows.delete(place);
       for (const [replica, line] of state.ledger) state.ledger.set(replica, { ...line, user: ANY_USER });
     }

@@ -9,8 +9,9 @@
  * Updates that it made offline are rejected, because they show that their author had not heard of
  * the deletion. So are updates of other spaces that use this one (`isMadeBefore`).
  */
+import { wasCommitted } from '@oxbow/sdk/internal';
 import { isSpaceId, limits } from '@oxbow/sdk/protocol';
-import type { CommitEntry, LedgerLine, SpaceId } from '@oxbow/sdk/protocol';
+import type { CommitEntry, Context, LedgerLine, SpaceId } from '@oxbow/sdk/protocol';
 import { encodeWord, isWord, logNewer, wordFields } from '../../log/log-format.js';
 import type { Made } from '../../transactions/message.js';
 import { SERVER_REPLICA } from '../running/migrate.js';
@@ -25,6 +26,8 @@ export interface Erasure {
   readonly what: Erased;
   /** The time at the leader, in milliseconds since 1970. */
   readonly at: number;
+  /** The history in which a space is deleted. Undefined before format 9 of the log. */
+  readonly history?: string | undefined;
 }
 
 /**
@@ -35,7 +38,17 @@ export interface Deletion {
   readonly csn: number;
   /** The time of the deletion, in milliseconds since 1970. */
   readonly at: number;
+  /** See `Erasure.history`. */
+  readonly history?: string | undefined;
 }
+
+/** What a store remembers of an erasure. `entry` is its commit. */
+export const deletionBy = ({ history }: Erasure, { csn, at }: CommitEntry): Deletion =>
+  ({ csn, at, ...(history !== undefined && { history }) });
+
+/** See `Made.knownIn`. An update whose commit was lost is as old as that commit. */
+export const historyKnownBy = ({ was, histories }: Context, space: SpaceId): string | undefined =>
+  (wasCommitted(was) ? was.history : histories?.[space]);
 
 /** The clocks of two servers may differ by this much without a fault. */
 const SKEW_MS = 60_000;
@@ -52,10 +65,15 @@ const SKEW_MS = 60_000;
  * `afterAt` never overrules the commits that the author had of this space. It is the date of a
  * commit in another space, which a device can receive before it hears of the deletion, and which
  * can even be older than the deletion if the server's clock was set back.
+ *
+ * If the deletion happened in the present `history`, no other history contains it. Only that gives
+ * away an author from before a restore, if the restored server is behind in both numbers and dates.
  */
 export function isMadeBefore(
-  deleted: Deletion, { csn, at, knownAt = Infinity, afterAt = 0 }: Made, now: number,
+  deleted: Deletion, { csn, at, knownAt = Infinity, knownIn, afterAt = 0 }: Made, now: number,
+  history: string,
 ): boolean {
+  if (deleted.history === history && knownIn !== undefined && knownIn !== history) return true;
   const isPast = (time: number): boolean => time <= now + SKEW_MS;
   if (knownAt < deleted.at && isPast(deleted.at)) return true;
   if (csn !== undefined) return csn < deleted.csn;
@@ -84,15 +102,21 @@ export const erasureIn = (oldest: CommitEntry | undefined): Deletion | undefined
   (oldest?.id.replica === SERVER_REPLICA && oldest.body?.name === ERASE
     ? { csn: oldest.csn, at: oldest.at } : undefined);
 
-export const encodeErasure = ({ space, what, at }: Erasure): Uint8Array =>
-  encodeWord({ word: 'erase', what, space, at });
+/** Older programs must stop at this `what`, because they would not store the history. */
+const SPACE_IN_HISTORY = 'space-in-history';
+
+export const encodeErasure = ({ space, what, at, history }: Erasure): Uint8Array =>
+  encodeWord(what === 'space' && history !== undefined
+    ? { word: 'erase', what: SPACE_IN_HISTORY, space, at, history }
+    : { word: 'erase', what, space, at });
 
 /** Errors: `log-newer` if a newer version of the server wrote this entry. */
 export function decodeErasure(payload: Uint8Array): Erasure {
-  const { word, what, space, at } = wordFields(payload);
-  const isKnown = word === 'erase' && (what === 'space' || what === 'history');
-  if (!isKnown || !isSpaceId(space) || typeof at !== 'number') throw logNewer();
-  return { space, what, at };
+  const { word, what, space, at, history } = wordFields(payload);
+  if (word !== 'erase' || !isSpaceId(space) || typeof at !== 'number') throw logNewer();
+  if (what === 'space' || what === 'history') return { space, what, at };
+  if (what !== SPACE_IN_HISTORY || typeof history !== 'string') throw logNewer();
+  return { space, what: 'space', at, history };
 }
 
 export const isErasure = (payload: Uint8Array): boolean =>

@@ -9,7 +9,7 @@
  */
 import { FORM_TABLE } from '@oxbow/sdk/model';
 import { invariant, type LedgerLine, type SpaceId } from '@oxbow/sdk/protocol';
-import { ANY_USER, erasureEntry, type Erasure } from '../../space/store/erasure.js';
+import { ANY_USER, deletionBy, erasureEntry, type Erasure } from '../../space/store/erasure.js';
 import { SERVER_REPLICA } from '../../space/running/migrate.js';
 import { keptFactorOf } from '../../space/store/recent-log.js';
 import type { SpaceEntries } from '../../space/store/state-store.js';
@@ -132,7 +132,7 @@ function* erase(erasure: Erasure, former: Former, put: PutRecord): Generator<und
   yield;
   yield* erasePast(number, former, put);
   const left = what === 'space' ? yield* eraseRows(number, former, put) : before;
-  const deleted = what === 'space' ? { csn: entry.csn, at: entry.at } : before.deleted;
+  const deleted = what === 'space' ? deletionBy(erasure, entry) : before.deleted;
   const bare: SpaceRecord = {
     ...before, count: left.count, sum: left.sum, first: entry.csn, chars: 0, deleted,
   };

@@ -68,6 +68,10 @@ export class JointSpace implements Neighbours, Joint {
       // all of its later updates rejected.
       if (isForbidden && isDroppedHistory(history)) continue;
       if (csn > 0) context = { ...context, spaces: { ...context.spaces, [space]: csn } };
+      const knownIn = realHistory(history);
+      if (csn > 0 && knownIn !== '') {
+        context = { ...context, histories: { ...context.histories, [space]: knownIn } };
+      }
       const date = Math.min(at, lostAt);
       if (csn > 0 && date > 0) context = { ...context, dates: { ...context.dates, [space]: date } };
     }
