@@ -110,6 +110,13 @@ describe.each([
     expect([undo(1), undo(2)]).toEqual([DELETED, APPLIED]);
   });
 
+  it('is rejected if it is an undo whose author still had the deleted rows, whatever the dates say', () => {
+    const { give, send, ann } = afterDeletion();
+    expect(give()).toEqual(APPLIED);
+    const needs = { policy: 'reject', seqs: {}, undoes: { replica: ann.replica, seq: 2 } } as const;
+    expect(send('setMoney', { 'home/bob': 10 }, { context: having(1), needs })).toEqual(DELETED);
+  });
+
   it('is rejected if it only reads that space', () => {
     const { send, before } = afterDeletion();
     expect(send('seek', { within: 'home/bob', rows: 1 }, { at: before })).toEqual(DELETED);

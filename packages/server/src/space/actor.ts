@@ -565,10 +565,13 @@ export class SpaceActor {
     const at = calledAt(update);
     const { undoes } = needs ?? {};
     const knownIn = historyKnownBy(context, space);
-    // An undo brings back rows from before the update that it undoes, so it is as old as that one.
-    if (undoes !== undefined) return { at: this.commitOf(undoes)?.at ?? 0, knownIn };
     const knownAt = context.dates?.[space];
     const made = { csn: context.spaces?.[space], at, knownAt, knownIn };
+    // An undo brings back rows from before the update that it undoes, so it is as old as that one.
+    if (undoes !== undefined) {
+      const undoneAt = this.commitOf(undoes)?.at ?? 0;
+      return { ...made, at: undoneAt, knownAt: Math.min(knownAt ?? undoneAt, undoneAt) };
+    }
     // A reissued update follows newer commits of its home than its author had. Older clients do not
     // tell the date, so the author's clock counts, too.
     if (formerly !== undefined) return { ...made, knownAt: Math.min(knownAt ?? at, at) };
