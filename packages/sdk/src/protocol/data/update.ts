@@ -47,7 +47,8 @@ export interface Context {
   readonly dates?: Readonly<Record<SpaceId, number>> | undefined;
   /**
    * The histories of those commits, which are added like `dates`. Unlike a date, a history is right
-   * even if the clock of a restored server is behind. Commits leave it out.
+   * even if the clock of a restored server is behind. The retry of a lost commit says `lost`.
+   * Commits leave it out.
    */
   readonly histories?: Readonly<Record<SpaceId, string>> | undefined;
   /**

@@ -256,6 +256,7 @@ test('the repetition of a lost commit is as old as that commit', () => {
   world.restore(1);
   one.space.retry(id, undefined, at + 1_000);
   expect(one.space.tentative[0]?.context.dates).toEqual({ shelves: at });
+  expect(one.space.tentative[0]?.context.histories).toEqual({ shelves: 'lost' });
 });
 
 test('an update from before a restore cannot be undone after its space was deleted', () => {

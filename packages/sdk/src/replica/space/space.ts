@@ -47,7 +47,7 @@ import type { SpaceInsides } from './space-insides.js';
 import { checkedEntry, mustHaveRoom, noteFailedRow, noteNeeds, type Call } from './writing.js';
 
 /** Set if this call of a mutation undoes or repeats an update. */
-interface Again extends Pick<Call, 'formerly' | 'lostAt' | 'retries'> {
+interface Again extends Pick<Call, 'formerly' | 'lostAt' | 'lostIn' | 'retries'> {
   readonly undoes?: Undone | undefined;
 }
 
@@ -338,7 +338,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     // The server recognizes a second retry by `formerly`, `undoes` or `retries`.
     const retries = { ...requestOf(record), ...(!isSame && { argsHash: hashOfRow({ again }) }) };
     const receipt = this.mutate(name, again, at, {
-      formerly, lostAt: record.at,
+      formerly, lostAt: record.at, lostIn: record.changed ? undefined : 'lost',
       undoes: undoes && undoneAgain(this.#state, this.#present(undoes)),
       retries: undoes ? undefined : retries,
     });

@@ -31,12 +31,14 @@ export interface Call {
   readonly formerly?: UpdateId | undefined;
   /** The date of the commit that the server has lost. The call is as old as that commit. */
   readonly lostAt?: number | undefined;
+  /** Stands for the history of that commit. The server only needs to see that it is not its own. */
+  readonly lostIn?: string | undefined;
   readonly retries?: Needs['retries'];
 }
 
 /** Creates the next update. Errors: those of `SpaceReplica.mutate`. */
 export function checkedEntry<A extends AppDefinition>(
-  state: SpaceState<A>, { name, args, now, formerly, lostAt = 0, retries }: Call,
+  state: SpaceState<A>, { name, args, now, formerly, lostAt = 0, lostIn = '', retries }: Call,
 ): LogEntry {
   const { runner } = state;
   runner.mustBeIdle('mutate');
@@ -53,7 +55,8 @@ export function checkedEntry<A extends AppDefinition>(
   };
   if (formerly !== undefined) {
     const context = { ...update.context, isUnsure: true };
-    update = dated({ ...update, formerly, context }, { space: state.space, at: lostAt });
+    const lost = { space: state.space, at: lostAt, history: lostIn };
+    update = dated({ ...update, formerly, context }, lost);
   } else if (state.identity !== undefined) {
     const at = wholeMs(state.identity.timeFor(state.nextSeq, update.at, state.isLeaderTab));
     const aheadMs = at - update.at;

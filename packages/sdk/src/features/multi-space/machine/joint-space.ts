@@ -61,6 +61,7 @@ export class JointSpace implements Neighbours, Joint {
     let { lamport, context } = entry.update;
     // Only an update that repeats a lost commit has a date already. It is as old as that commit.
     const lostAt = context.dates?.[this.space] ?? Infinity;
+    const lostIn = context.histories?.[this.space];
     for (const space of run.parts?.keys() ?? []) {
       const { clock, csn = 0, at = 0, history = '', isForbidden } = this.find(space) ?? {};
       lamport = Math.max(lamport, clock?.next() ?? 0);
@@ -68,8 +69,8 @@ export class JointSpace implements Neighbours, Joint {
       // all of its later updates rejected.
       if (isForbidden && isDroppedHistory(history)) continue;
       if (csn > 0) context = { ...context, spaces: { ...context.spaces, [space]: csn } };
-      const knownIn = realHistory(history);
-      if (csn > 0 && knownIn !== '') {
+      const knownIn = lostIn ?? (csn > 0 ? realHistory(history) : '');
+      if (knownIn !== '') {
         context = { ...context, histories: { ...context.histories, [space]: knownIn } };
       }
       const date = Math.min(at, lostAt);
