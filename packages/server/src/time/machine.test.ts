@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { isAtLength, runs, seeds } from '../../../../test/chance.js';
 import type { MemberId } from '../paxos/data/ballot.js';
+import type { Interval } from './interval.js';
 import { timeLimits } from './limits.js';
 import { TimeMachine, type TimeConfig } from './machine.js';
 import type { TimeMessage } from './message.js';
@@ -148,6 +149,27 @@ describe('three timekeepers that were stopped together', () => {
   });
 });
 
+describe('two timekeepers that restart, of which one has always been a day behind', () => {
+  const lastCommitUs = WALL - 60 * S;
+  const behind = { startS: 0, wallErrorUs: -DAY, ceilingUs: WALL - DAY };
+  const right = { startS: 0, ceilingUs: lastCommitUs + 2 * S, highestUs: lastCommitUs };
+
+  it('both begin above the last commit in their logs', () => {
+    const intervals = intervalsAfterStart([{ ...behind, highestUs: lastCommitUs }, right]);
+    expect(intervals).toHaveLength(2);
+    for (const { earliest } of intervals) expect(earliest).toBeGreaterThan(lastCommitUs);
+  });
+
+  it.each([
+    { when: 'soon after', ceilingUs: lastCommitUs + 2 * S },
+    { when: 'long after', ceilingUs: WALL },
+  ])('do not go below a commit that only the other one has, if it stopped $when that commit', ({ ceilingUs }) => {
+    const intervals = intervalsAfterStart([behind, { ...right, ceilingUs }]);
+    expect(intervals).toHaveLength(2);
+    for (const { latest } of intervals) expect(latest).toBeGreaterThan(lastCommitUs);
+  });
+});
+
 /** Makes a node the third timekeeper beside two with these clocks. Returns its clock after 2 s. */
 function clockAmong(clocksUs: readonly number[], disk: Pick<TimeConfig, 'ceilingUs' | 'highestUs'>): number {
   const others = [OTHER, THIRD];
@@ -174,18 +196,33 @@ function clockAmong(clocksUs: readonly number[], disk: Pick<TimeConfig, 'ceiling
   return answer?.kind === 'time-answer' ? answer.clockUs ?? 0 : 0;
 }
 
-/** Runs timekeepers that stopped an hour ago. Returns how wrong the time of each is after 40 s. */
-function errorsAfterStart(plans: readonly { startS: number; wallErrorUs?: number; ceilingUs?: number | undefined }[]): number[] {
+interface StartPlan {
+  readonly startS: number;
+  readonly wallErrorUs?: number;
+  readonly ceilingUs?: number | undefined;
+  readonly highestUs?: number;
+}
+
+const RUN_US = 40 * S;
+
+/** Returns how wrong the time of each timekeeper is at the end of `intervalsAfterStart`. */
+function errorsAfterStart(plans: readonly StartPlan[]): number[] {
+  return intervalsAfterStart(plans).map(({ earliest, latest }) =>
+    Math.max(Math.abs(earliest - WALL - RUN_US), Math.abs(latest - WALL - RUN_US)));
+}
+
+/** Runs timekeepers that by default stopped an hour ago. Returns their intervals after 40 s. */
+function intervalsAfterStart(plans: readonly StartPlan[]): Interval[] {
   const ids = plans.map((_, index) => `node-${index}.1` as MemberId);
   const nodes = new Map<MemberId, TimeMachine>();
   const tasks: (() => void)[] = [];
   let now = 0;
-  for (; now < 40 * S; now += S / 40) {
-    for (const [index, { startS, wallErrorUs = 0, ceilingUs = WALL - 3_600 * S }] of plans.entries()) {
+  for (; now < RUN_US; now += S / 40) {
+    for (const [index, { startS, wallErrorUs = 0, ceilingUs = WALL - 3_600 * S, highestUs = 0 }] of plans.entries()) {
       const self = ids[index] as MemberId;
       if (now < startS * S) continue;
       if (!nodes.has(self)) {
-        const time: TimeMachine = new TimeMachine({ self, limits: timeLimits, ceilingUs, highestUs: 0 }, {
+        const time: TimeMachine = new TimeMachine({ self, limits: timeLimits, ceilingUs, highestUs }, {
           send: (to, message) => tasks.push(() => nodes.get(to)?.message(self, message, now)),
           saveCeiling: (us) => tasks.push(() => time.ceilingSaved(us)),
         }, WALL + wallErrorUs + now, now);
@@ -196,10 +233,7 @@ function errorsAfterStart(plans: readonly { startS: number; wallErrorUs?: number
       while (tasks.length > 0) tasks.shift()?.();
     }
   }
-  return [...nodes.values()].map((time) => {
-    const { earliest = 0, latest = 0 } = time.interval(now) ?? {};
-    return Math.max(Math.abs(earliest - WALL - now), Math.abs(latest - WALL - now));
-  });
+  return [...nodes.values()].map((time) => time.interval(now) ?? { earliest: 0, latest: 0 });
 }
 
 // reason: `MemberId` is a branded string of this form.

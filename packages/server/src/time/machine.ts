@@ -220,7 +220,8 @@ export class TimeMachine {
     this.#out.send(from, {
       kind: 'time-answer', tag,
       clockUs: clockUs && Math.floor(clockUs),
-      guessUs: clockUs === undefined ? Math.floor(this.#clock.guess(this.#dateUs(now))) : undefined,
+      guessUs: clockUs === undefined
+        ? Math.floor(this.#clock.guess(this.#dateUs(now), this.#highestUs)) : undefined,
       wallAheadUs: clockUs === undefined ? 0 : Math.round(this.#wallUs(now) - clockUs),
       wallErrorUs: this.#wallErrorUs && Math.ceil(this.#wallErrorUs),
       listNumber: this.#list.number,

@@ -8,7 +8,8 @@
  * above its ceiling (ceiling.ts). So the clock is never below a value that it showed earlier.
  *
  * If most timekeepers are silent, they tell each other their guesses, and all begin at the time
- * that a majority has reached. So one wrong date cannot set the cluster ahead.
+ * that a majority has reached. So one wrong date cannot set the cluster ahead. But none of them
+ * begins below its log, because the clocks that had passed those commits may have left the cluster.
  */
 import type { Ceiling } from './ceiling.js';
 import { medianOf } from './civil-time.js';
@@ -84,8 +85,8 @@ export class OwnClock {
   }
 
   /** The time at which this clock would begin if it were alone. */
-  guess(dateUs: number): number {
-    return Math.max(dateUs, this.#ceiling.us ?? 0);
+  guess(dateUs: number, highestUs: number): number {
+    return Math.max(dateUs, this.#ceiling.us ?? 0, highestUs + 1);
   }
 
   /** Call this regularly while the clock is silent. */
@@ -101,8 +102,11 @@ export class OwnClock {
     if (!silence.isSet || others.timekeepers.length === 0) {
       const agreedUs = this.#agreed(others, now - silence.endsAt, now);
       if (agreedUs === undefined) return;
-      if (ceilingUs > agreedUs + this.#limits.wrongDateUs) return this.#leaveWrongDate(others, now);
-      this.#clock = new SteadyClock(Math.max(agreedUs, ceilingUs), now);
+      const leastUs = Math.max(agreedUs, others.highestUs + 1);
+      if (ceilingUs > leastUs + this.#limits.wrongDateUs) {
+        return this.#leaveWrongDate(others, now, leastUs);
+      }
+      this.#clock = new SteadyClock(Math.max(leastUs, ceilingUs), now);
     } else if (ceilingUs > this.#clock.read(now) + this.#limits.wrongDateUs) {
       return this.#leaveWrongDate(others, now);
     }
@@ -117,7 +121,7 @@ export class OwnClock {
     const { othersUs, disputeUs, wrongDateUs } = this.#limits;
     const { timekeepers, guesses, dateUs } = others;
     const running = timekeepers.filter((bounds) => bounds !== undefined).map(({ high }) => high);
-    const ownUs = this.guess(dateUs);
+    const ownUs = this.guess(dateUs, others.highestUs);
     if (timekeepers.length === 0) return Math.max(ownUs, this.#clock.read(now));
     if (guesses.length < timekeepers.length && waitedUs < othersUs) return undefined;
     const said = [...running, ...guesses, ownUs].sort((a, b) => b - a);
@@ -135,12 +139,13 @@ export class OwnClock {
   /**
    * The ceiling is years ahead, because this node once started with a wrong date. Without this, the
    * clock would be silent for years. Each timestamp that anybody was told about is below the clock
-   * of some other timekeeper. So the highest of all their clocks is high enough for this one.
+   * of some other timekeeper. So the highest of all their clocks is high enough for this one,
+   * unless that timekeeper has been removed. For that case, the clock begins at `leastUs` or above.
    */
-  #leaveWrongDate({ timekeepers }: OtherClocks, now: number): void {
+  #leaveWrongDate({ timekeepers }: OtherClocks, now: number, leastUs = 0): void {
     const known = timekeepers.filter((bounds) => bounds !== undefined).map(({ high }) => high);
     if (known.length < timekeepers.length || this.#ceiling.isSaving) return;
-    const highestUs = Math.max(...known);
+    const highestUs = Math.max(...known, leastUs);
     this.#clock = new SteadyClock(highestUs, now);
     this.#ceiling.lower(highestUs);
     this.#silence = undefined;
