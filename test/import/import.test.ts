@@ -67,6 +67,29 @@ async function groupWith(...spaces: string[]): Promise<string> {
   return group.export();
 }
 
+it('a group can move into the space of a deleted trial, and its devices bring their pending updates', async () => {
+  await load(rooms(1), 'trial');
+  await operate('space/delete?name=trial', 'POST');
+  const storage = memory();
+  const before = await group.device('bob', storage);
+  const { mutate } = await before.open('trial');
+  const ids = Array.from({ length: 10 }, (_, index) => `room ${index}`);
+  for (const id of ids) await mutate.book({ id, guest: 'bob' }).until('committed');
+  const text = await group.export();
+  before.goOffline();
+  await mutate.book({ id: 'pending', guest: 'bob' }).until('saved');
+  await before.close();
+
+  await expect(load(text)).rejects.toMatchObject({ code: 'space-deleted' });
+  await load(text, undefined, { intoDeleted: true });
+  const bob = await deviceOf('bob', storage);
+  const trial = await bob.open('trial');
+  await bob.sync(WAIT);
+
+  expect(trial.conflicts).toEqual([]);
+  expect((await roomsIn('trial')).map(({ id }) => id)).toEqual(['pending', ...ids]);
+});
+
 it('a device learns from the server what the primary had decided but not told, and its later updates are done once', async () => {
   const storage = memory();
   const before = await group.device('bob', storage);

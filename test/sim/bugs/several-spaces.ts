@@ -195,8 +195,8 @@ const bugsWithDeletions: readonly ListedBug[] = [
     what: 'an update writes to another space that was deleted after the update was made',
     breaks: 'a deleted space gets no rows from older updates',
     file: `${server}/space/actor.ts`,
-    find: "isMadeBefore(this.#deleted, made, now, history)) return 'deleted';",
-    put: 'isMadeBefore(this.#deleted, made, now, history)) void made;',
+    find: "isMadeBefore(deleted, made, now, history)) return 'deleted';",
+    put: 'isMadeBefore(deleted, made, now, history)) void made;',
   },
   {
     name: 'deletion-unknown-without-commits',

@@ -35,7 +35,7 @@ import {
 import {
   ANY_USER, historyKnownBy, isMadeBefore, SPACE_DELETED, type Deletion,
 } from './store/erasure.js';
-import { IMPORT, importMarkOf } from './import-mark.js';
+import { IMPORT, importMarkOf, isImportOfGroup } from './import-mark.js';
 import { IndexedRows } from './running/indexed-rows.js';
 import { keptFactorOf, RecentLog, type RecentLogBounds } from './store/recent-log.js';
 import { Ledger, LedgerCopy, type LedgerBounds, type Stamped } from './ledger/ledger.js';
@@ -257,7 +257,8 @@ export class SpaceActor {
     this.#returningCsn = lastReturningCsn(entries, this.#head.csn)
       ?? (isOnlyMirrored ? 0 : this.#head.csn - entries.length);
     this.admission = new Admission({
-      space, ledger, chosenCsn, app: config.app, limits: config.limits, deleted: this.#deleted,
+      space, ledger, chosenCsn, app: config.app, limits: config.limits,
+      deleted: () => this.#deletionForUpdates(),
       history, code: config.code, isErased: (update) => this.#isErased(this.#lostCommitOf(update)),
       isUndone: (update, user) => this.#isUndone(update, user),
       headCsn: () => this.#head.csn, knowsKey: (key) => keyRowIn(this.#tables, key) !== undefined,
@@ -533,7 +534,8 @@ export class SpaceActor {
     const { made, workId } = visit;
     if (workId !== undefined && hasRun(this.#tables, workId)) return 'repeated';
     const { history = '' } = this.#config;
-    if (this.#deleted && made && isMadeBefore(this.#deleted, made, now, history)) return 'deleted';
+    const deleted = this.#deletionForUpdates();
+    if (deleted && made && isMadeBefore(deleted, made, now, history)) return 'deleted';
     if (effects.length > 0 && this.#isErased(made?.lost)) return 'deleted';
     if (this.#review.isPartTooLate(effects, visit)) return 'too-late';
     return this.#size.whyFull(effects)
@@ -578,6 +580,16 @@ export class SpaceActor {
     if (context.csn === this.#chosenCsn) return { ...made, afterAt: this.#chosenAt ?? 0 };
     const seen = this.#recent.after(context.csn - 1, 1);
     return { ...made, afterAt: seen === 'trimmed' ? 0 : seen[0]?.at };
+  }
+
+  /**
+   * The deletion by which updates are judged. If a group was imported after it, its history proves
+   * nothing, because the group's devices come from another history and have the present rows.
+   */
+  #deletionForUpdates(): Deletion | undefined {
+    const deleted = this.#deleted;
+    if (deleted === undefined || !isImportOfGroup(importMarkOf(this.#tables))) return deleted;
+    return { ...deleted, history: undefined };
   }
 
   /** The commit of an update, chosen or not, if it is still in memory. */

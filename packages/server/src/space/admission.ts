@@ -39,7 +39,7 @@ export interface AdmissionParts {
   readonly code: AppCode;
   readonly limits: AdmissionBounds;
   readonly ledger: Ledger;
-  readonly deleted: Deletion | undefined;
+  readonly deleted: () => Deletion | undefined;
   readonly history: string;
   /** True if the update had a commit before the space's history was last erased. */
   readonly isErased: (update: Update) => boolean;
@@ -175,7 +175,8 @@ export class Admission {
    * its author had at first. Older clients do not say that, so its time counts, too.
    */
   #isForDeleted(update: Update, now: number): boolean {
-    const { deleted, space, history } = this.#parts;
+    const { space, history } = this.#parts;
+    const deleted = this.#parts.deleted();
     if (deleted === undefined) return false;
     const { id, context, formerly } = update;
     const at = calledAt(update);

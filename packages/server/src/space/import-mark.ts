@@ -32,6 +32,10 @@ export const importMarkOf = (rows: Pick<Reader, 'row'>): ImportMark | undefined 
   // reason: only `importEffect` writes this row.
   rows.row(IMPORT_TABLE, KEY) as ImportMark | undefined;
 
+/** True if the import has ended, and its file had a ledger, as only the export of a group has. */
+export const isImportOfGroup = (mark: ImportMark | undefined): boolean =>
+  mark?.endCsn !== undefined && mark.unknownUntil === undefined;
+
 export const importEffect = (mark: ImportMark): Effect =>
   ({ table: IMPORT_TABLE, key: KEY, row: mark });
 
