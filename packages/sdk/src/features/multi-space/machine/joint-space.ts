@@ -67,12 +67,13 @@ export class JointSpace implements Neighbours, Joint {
       lamport = Math.max(lamport, clock?.next() ?? 0);
       // A former reader has no rows and never hears of a deletion, so its last commit would get
       // all of its later updates rejected.
-      if (isForbidden && isDroppedHistory(history)) continue;
-      if (csn > 0) context = { ...context, spaces: { ...context.spaces, [space]: csn } };
-      const knownIn = lostIn ?? (csn > 0 ? realHistory(history) : '');
+      const isFormerReader = isForbidden && isDroppedHistory(history);
+      const knownIn = lostIn ?? (csn > 0 && !isFormerReader ? realHistory(history) : '');
       if (knownIn !== '') {
         context = { ...context, histories: { ...context.histories, [space]: knownIn } };
       }
+      if (isFormerReader) continue;
+      if (csn > 0) context = { ...context, spaces: { ...context.spaces, [space]: csn } };
       const date = Math.min(at, lostAt);
       if (csn > 0 && date > 0) context = { ...context, dates: { ...context.dates, [space]: date } };
     }
