@@ -33,6 +33,19 @@ const bugs: readonly CombinedBug[] = [
     put: 'state.context',
   },
   {
+    name: 'deletion-ignores-history',
+    what: 'an update from before a restore counts as newer than a deletion if the clock of the server is behind',
+    breaks: 'a deleted space gets no rows from older updates',
+    features: ['erasure', 'several spaces', 'restore'],
+    faults: {
+      programs: { offlineEveryMs: 1_000 }, servers: { wallJumpEveryMs: 1_000 }, sharing: { eraseEveryMs: 1_500 },
+      restore: { backupAtMs: 500, restoreAfterMs: 3_000, deaf: 0.8 },
+    },
+    file: 'packages/server/src/space/store/erasure.ts',
+    find: 'knownIn !== undefined && knownIn !== history',
+    put: 'knownIn === null',
+  },
+  {
     name: 'feed-skips-new-table',
     what: 'a feed trusts its cursors when its app has got another table',
     breaks: 'backends work once the faults are over',

@@ -66,6 +66,17 @@ export function stateStoreLaws(
       await close(store);
     });
 
+    test('a deletion keeps the history in which it happened, also after later commits', async () => {
+      const store = under.open();
+      await apply(store, 1, [{ space: SPACE, entries: [entry(1)] }]);
+      const erasure = { space: SPACE, what: 'space', at: 5_000, history: 'restored' } as const;
+      await apply(store, 2, [{ space: SPACE, entries: [], erasure }]);
+      await apply(store, 3, [{ space: SPACE, entries: [entry(4, { seq: 2 })] }]);
+      const { deleted } = await mustLoad(store, SPACE);
+      expect(deleted).toEqual({ csn: 3, at: 5_000, history: 'restored' });
+      await close(store);
+    });
+
     test('if the history of a space is deleted, its rows, its ledger and one commit stay', async () => {
       const store = under.open();
       await apply(store, 1, [{
