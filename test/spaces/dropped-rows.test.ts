@@ -53,6 +53,8 @@ test.each(['file', 'indexedDb'] as const)('a removed member keeps only own updat
   for (const month of [may, april]) await month.mutate.note({ id: 'old' }).until('committed');
   const notes = may.live((tx) => tx.note.all().map(({ id }) => id));
   expect(notes.get()).toEqual(['old', 'theirs']);
+  // This loads the code for reads, which the read with the short timeout could not wait for.
+  expect(await may.read((tx) => tx.note.all().length)).toBe(2);
   before.goOffline();
   april.mutate.noteIn({ id: 'waiting', space: '{a}/may' });
   await setRight();
