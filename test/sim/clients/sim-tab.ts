@@ -15,6 +15,7 @@ import { joinSpaces } from '../../../packages/sdk/src/features/multi-space/machi
 import { checkClosedSpaces } from '../../../packages/sdk/src/features/stored-spaces/closed-check.js';
 import { Refresher } from '../../../packages/sdk/src/features/stored-spaces/refresh.js';
 import { forget } from '../../../packages/sdk/src/features/stored-spaces/forget.js';
+import type { ConflictRecord } from '../../../packages/sdk/src/replica/outcomes/conflict.js';
 import { checkEqualRows, checkReceipt, Violation, type RowsByTable, type Truth } from '../checks/checkers.js';
 import { committedRows, tentativeRows } from '../checks/oracle.js';
 import type { Customer } from '../checks/service.js';
@@ -316,8 +317,7 @@ export class SimTab implements Viewer, Customer {
     this.#undoer?.closed(name);
     const { members } = setting.swarm;
     const isForgotten = members !== undefined && random.chance(members.forgets);
-    const { replica } = space.open;
-    if (isForgotten) for (const { id } of replica.conflicts()) replica.dismiss(id);
+    if (isForgotten) this.#dismiss(space.open, space.open.replica.conflicts());
     this.#host.closeSpace(spaceId(name));
     if (isForgotten) forgetSpace(setting, this.process, this.#host, name);
   }
@@ -436,12 +436,17 @@ export class SimTab implements Viewer, Customer {
   /** The user dismisses from the list of conflicts what a restored server has lost. */
   dismissLost(): void {
     if (!this.canWrite) return;
-    for (const { open: { name, replica } } of this.#spaces.values()) {
-      for (const { id, firstId = id, outcome } of replica.conflicts()) {
-        if (outcome.kind !== 'rolled-back') continue;
-        this.#parts.profile.dismissed.get(name)?.add(updateKey(id)).add(updateKey(firstId));
-        replica.dismiss(id);
-      }
+    for (const { open } of this.#spaces.values()) {
+      this.#dismiss(open, open.replica.conflicts().filter(({ outcome }) => outcome.kind === 'rolled-back'));
+    }
+  }
+
+  /** Records each lost update, because the list will no longer show that the user was told. */
+  #dismiss({ name, replica }: OpenSpace, conflicts: readonly ConflictRecord[]): void {
+    const dismissed = this.#parts.profile.dismissed.get(name);
+    for (const { id, firstId = id, outcome } of conflicts) {
+      if (outcome.kind === 'rolled-back') dismissed?.add(updateKey(id)).add(updateKey(firstId));
+      replica.dismiss(id);
     }
   }
 
