@@ -209,6 +209,55 @@ test('an update that gets a new id still depends on the same updates, under thei
   ]);
 });
 
+/** A copy of this replica has reissued the first update, and the server has rejected it. */
+function rejectFirstOfCopy(one: OneSpace<typeof shop>): UpdateId {
+  const first = must(one.ownUpdates()[0]);
+  const id = { replica: replicaId('copy'), seq: 7 };
+  one.commit(committed(1, { ...first, id, formerly: first.id }, { outcome: REFUSED }));
+  return id;
+}
+
+test.each([
+  ['at once', false], ['after a restart', true],
+])('an update that is reissued %s needs the commit that a copy has made of its order', (_, restarts) => {
+  const one = open();
+  one.mutate('order', order('a'));
+  const payment = one.mutate('pay', { id: 'p', order: 'a' });
+  one.write();
+  const detail = rejectFirstOfCopy(one);
+  // A third copy has used the order's old id for another update.
+  one.commit(committed(2, foreign([payment.id.replica, 1, 9], ['order', order('b')], 0)));
+  one.write();
+  if (restarts) one.restart();
+  one.space.reissue(replicaId('fresh'));
+  expect(outcomes(one)).toEqual([{ kind: 'rejected', code: 'dependency-refused', detail }]);
+  expect(one.ownUpdates().map(({ needs }) => needs?.seqs)).toEqual([{ copy: [7] }]);
+  expect(one.space.head.moved).toBeUndefined();
+});
+
+test('a reissued update needs its order under the id that the leader tab has given it', () => {
+  const one = open();
+  one.mutate('order', order('a'));
+  one.mutate('pay', { id: 'p', order: 'a' });
+  const first = must(one.ownUpdates()[0]);
+  const fresh = replicaId('fresh');
+  one.space.insides.state.ids.nextProfile = fresh;
+  one.space.receiveUpdates([{ ...first, id: { replica: fresh, seq: 1 }, formerly: first.id }]);
+  one.space.reissue(fresh);
+  expect(one.ownUpdates().map(({ needs }) => needs?.seqs)).toEqual([undefined, { fresh: [1] }]);
+});
+
+test('a reissued undo names its update by the id under which a copy has had it committed', () => {
+  const one = open();
+  const { id } = one.mutate('order', order('a'));
+  one.space.undo(id, 7000);
+  one.write();
+  const undoes = rejectFirstOfCopy(one);
+  one.space.reissue(replicaId('fresh'));
+  expect(one.ownUpdates().map(({ needs }) => needs))
+    .toEqual([{ policy: 'reject', seqs: { copy: [7] }, undoes }]);
+});
+
 test('a mutation that depends on too many waiting updates throws and changes nothing', () => {
   const one = open();
   for (let i = 0; i < 300; i++) one.mutate('order', order(`a${i}`));

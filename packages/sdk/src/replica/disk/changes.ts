@@ -51,6 +51,8 @@ export interface SpaceHead {
    * ids.
    */
   readonly anew?: VersionVector;
+  /** The entries of `OwnIds.moved`, until the next reissue. */
+  readonly moved?: readonly (readonly [key: string, id: UpdateId])[];
   /** The commits just before the recent log that no device would bring back in a recovery. */
   readonly unreturning?: readonly [after: number, through: number];
   /** The `timestampUs` of the last full download, whose commits are not in the recent log. */

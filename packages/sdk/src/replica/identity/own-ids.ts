@@ -31,11 +31,19 @@ export class OwnIds {
   lost: IdentityLoss | undefined;
   /** For own updates that were reissued: the present id, by the first id. */
   readonly reissued = new Map<string, UpdateId>();
+  /**
+   * The new ids that a copy or another tab has given to own updates, by the ids that they had in
+   * the log. The remaining updates may need them, and get these ids when they are reissued.
+   */
+  readonly moved: Map<string, UpdateId>;
 
-  constructor(head: Pick<SpaceHead, 'replica' | 'former' | 'anew' | 'lost'>, tabNumber?: number) {
+  constructor(
+    head: Pick<SpaceHead, 'replica' | 'former' | 'anew' | 'moved' | 'lost'>, tabNumber?: number,
+  ) {
     this.profile = head.replica;
     this.former = head.former ?? [];
     this.anew = head.anew ?? {};
+    this.moved = new Map(head.moved);
     this.lost = head.lost;
     this.tabNumber = tabNumber;
   }
@@ -65,6 +73,11 @@ export class OwnIds {
   noteAnew(reached: Iterable<readonly [ReplicaId, number]>): void {
     const all = [...byReplica(this.anew), ...reached];
     this.anew = highest(all.filter(([replica]) => !this.isOurs(replica) && this.wasOurs(replica)));
+  }
+
+  /** Only a move to another profile is noted, because no reissue follows any other. */
+  noteMoved(from: UpdateId, to: UpdateId): void {
+    if (!isTabOf(this.profile, to.replica)) this.moved.set(updateKey(from), to);
   }
 
   /** Remembers the new id of an own update, so that receipts with its earlier ids still find it. */

@@ -87,11 +87,13 @@ export function reissue(space: Space, replica: ReplicaId): void {
     const names = [...all.flatMap(({ update: { id }, firstId }) => [id, firstId]), ...lost];
     ids.noteAnew(names.map((id) => [id.replica, id.seq]));
     ids.lost = undefined;
+    const newIds = new Map(ids.moved);
+    ids.moved.clear();
     state.nextSeq = state.knownSeq(ids.replica) + 1;
     // Report the main record first. It has the new replica id, which shows that the next updates
     // are our own.
     changes.headChanged(state.head);
-    batch.insert(reissued(space, all));
+    batch.insert(reissued(space, all, newIds));
   });
   const areAllMoved = layers.log.entries.every(({ own, update }) =>
     !own || ids.isOurs(update.id.replica));

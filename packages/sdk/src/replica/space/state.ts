@@ -222,10 +222,10 @@ export class SpaceState<A extends AppDefinition> implements Holding {
 
   get head(): SpaceHead {
     const { history, csn, at, committedLamport: lamport, kept: { unreturning, baseUs } } = this;
-    const { profile: replica, lost, former, anew } = this.ids;
+    const { profile: replica, lost, former, anew, moved } = this.ids;
     return {
       history, csn, at, lamport, replica, ...(unreturning && { unreturning }),
-      ...(baseUs && { baseUs }),
+      ...(baseUs && { baseUs }), ...(moved.size > 0 && { moved: [...moved] }),
       ...(lost !== undefined && { lost }), ...(former.length > 0 && { former, anew }),
     };
   }
