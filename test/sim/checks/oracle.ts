@@ -91,7 +91,8 @@ export function checkViews(
     // The replica may have forgotten the outcome of the other update, since it does not remember
     // every outcome for ever.
     const isForgotten = outcome.kind === 'rejected' && outcome.code === 'dependency-unknown';
-    const refusal = isForgotten || isRefusedAnew(outcome, update.needs, truth) || update.order?.isOvertaken === true
+    const refusal = isForgotten || isRefusedAnew(outcome, update.needs, truth, space.insides.state.ids.moved)
+      || update.order?.isOvertaken === true
       ? outcome : refusalByNeeds(update.needs, standingOf);
     const execution = execute(ofClient, tables, {
       update, user: own ? client.user : entry.user, side: 'client', dev: false, refusal,
@@ -132,13 +133,18 @@ function isOutdatedBy(needs: Needs | undefined, id: UpdateId, outcome: Outcome |
  * reason for this rejection. A replica learns this from the single commits, but not if it has
  * received all rows instead.
  */
-function isRefusedAnew(outcome: Outcome, needs: Needs | undefined, truth: Truth): boolean {
+function isRefusedAnew(
+  outcome: Outcome, needs: Needs | undefined, truth: Truth, moved: ReadonlyMap<string, UpdateId>,
+): boolean {
   if (outcome.kind !== 'rejected') return false;
   const isOutdated = outcome.code === 'undo-outdated';
   if (!isOutdated && !outcome.code.startsWith('dependency-')) return false;
   // reason: a rejection with such a code names the update that it depends on.
   const needed = outcome.detail as unknown as UpdateId;
-  return truth.allIssuedAnew(updateKey(needed)).some(({ outcome: anew }) =>
+  // An imported update may have had an id here that is neither its first nor that of its commit.
+  const movedTo = moved.get(updateKey(needed));
+  const commit = movedTo && truth.get(updateKey(movedTo));
+  return [...truth.allIssuedAnew(updateKey(needed)), ...(commit ? [commit] : [])].some(({ outcome: anew }) =>
     (isOutdated ? isOutdatedBy(needs, needed, anew) : anew.kind === 'rejected'));
 }
 
