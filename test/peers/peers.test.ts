@@ -252,6 +252,26 @@ describe('replicas without a server', () => {
     expect([ann, bob].map(({ peers }) => peers.list[0]?.why)).toEqual(['too-far-behind', 'too-far-behind']);
   });
 
+  it('pass on a commit that was the last thing to arrive from the server', () => {
+    const world = new World();
+    const [ann, bob, cleo] = [world.member('ann'), world.member('bob'), world.member('cleo')];
+    cleo.add(1);
+    cleo.online();
+    world.pass(5);
+
+    // Bob signs only when nothing else is left to do, and loses the server once he has the commit.
+    bob.online();
+    while (bob.open('team').csn === 0) {
+      const hasMoved = STEPS.some((kind) => bob.step(kind)) || world.server.endTurn();
+      world.server.settle();
+      if (!hasMoved) expect(bob.stepPeers()).toBe(true);
+    }
+    bob.offline();
+    world.pass(5);
+    world.connect(ann, bob);
+    expect(ann.total('committed')).toBe(1);
+  });
+
   it('pass on a commit that came without a signature and waited for its part in another space', () => {
     const world = new World();
     const [ann, bob, cleo] = [world.member('ann'), world.member('bob'), world.member('cleo')];
@@ -265,15 +285,19 @@ describe('replicas without a server', () => {
     world.pass(5);
 
     // The server answers for 'team' before it has certified Bob, and for 'other' only afterwards.
+    // A leader gets the frames in this order if another node forwards them.
     const { machine } = world.server;
     const take = machine.frame.bind(machine);
     let held: (() => void) | undefined;
+    let certify: (() => void) | undefined;
     const frames = vi.spyOn(machine, 'frame').mockImplementation((...asked) => {
       if (asked[1].startsWith('{"kind":"open","space":"other"')) held = () => take(...asked);
+      else if (asked[1].startsWith('{"kind":"certify"')) certify = () => take(...asked);
       else take(...asked);
     });
     bob.online();
-    while (STEPS.some((kind) => bob.step(kind)) || world.server.endTurn()) world.server.settle();
+    world.settle();
+    certify?.();
     world.settle();
     expect(bob.open('team').csn).toBe(0);
     frames.mockRestore();
@@ -295,6 +319,19 @@ describe('replicas without a server', () => {
     expect(ann.total('committed')).toBe(1);
     expect(ann.open('team').pending()).toEqual([]);
   });
+});
+
+it('a replica that cannot sign still gets commits from the server', () => {
+  const world = new World();
+  const [ann, bob] = [world.member('ann'), world.member('bob')];
+  ann.add(1);
+  ann.online();
+  world.pass(5);
+
+  vi.spyOn(bob.peers, 'signed').mockImplementation((_token, _signatures, now) => bob.peers.signingFailed(now));
+  bob.online();
+  world.settle();
+  expect(bob.total('committed')).toBe(1);
 });
 
 it('a replica that works offline on purpose exchanges nothing with others', () => {

@@ -84,7 +84,7 @@ export interface Extension {
    */
   onWelcome?(
     session: Session, link: LinkId, welcome: Welcome,
-  ): Pick<SyncLinkConfig, 'role' | 'encode'> | undefined;
+  ): Partial<Pick<SyncLinkConfig, 'role' | 'encode' | 'send'>> | undefined;
 }
 
 /** The extension that connects the tabs of one browser (tab-machine.ts). */

@@ -558,7 +558,7 @@ implements SessionOwner, SyncLinkOwner {
   onLive(session: Session, link: LinkId, welcome: Welcome): void {
     const now = this.#nowMs;
     const send = (frame: string): void => this.out.send(link, frame);
-    let how: Pick<SyncLinkConfig, 'role' | 'encode'> | undefined;
+    let how: Partial<Pick<SyncLinkConfig, 'role' | 'encode' | 'send'>> | undefined;
     for (const extension of this.extensions) how ??= extension.onWelcome?.(session, link, welcome);
     const peer = new SyncLink({
       session, now, send, owner: this, ...how,

@@ -285,7 +285,10 @@ export class PeerLinks {
       sign: (replica, texts, token) => {
         keys.sign(replica, texts).then((signatures) => {
           this.machine.signed(token, signatures, host.now());
-        }, failed);
+        }, (cause: unknown) => {
+          failed(cause);
+          this.machine.signingFailed(host.now());
+        });
       },
       check: (checks, token) => {
         areSigned(checks).then((results) => {

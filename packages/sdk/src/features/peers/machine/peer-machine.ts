@@ -474,6 +474,10 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Pee
     this.#machine.turn(now, () => this.#signatures.signed(token, signatures));
   }
 
+  signingFailed(now: number): void {
+    this.#machine.turn(now, () => this.#servers.onSigningFailed());
+  }
+
   /** `wallMs`: the time by our clock, ms since 1970. */
   checked(token: Token, results: readonly boolean[], wallMs: number, now: number): void {
     const isFirst = this.#clock.wallMs === 0;
@@ -635,7 +639,7 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Pee
 
   onWelcome(
     session: Session, link: LinkId, welcome: Welcome,
-  ): Pick<SyncLinkConfig, 'role' | 'encode'> | undefined {
+  ): Partial<Pick<SyncLinkConfig, 'role' | 'encode' | 'send'>> | undefined {
     return this.#servers.onWelcome(session, link, welcome);
   }
 

@@ -59,6 +59,11 @@ interface Server {
   readonly shown: Map<SpaceId, Set<ReplicaId>>;
   /** How many of our keys the server must still hear of. */
   toProve: number;
+  /**
+   * The frames of the exchange that wait for those proofs. The server signs only for a replica that
+   * it has certified, so an earlier `open` would bring commits that we could not pass on.
+   */
+  held: string[] | undefined;
   /** The keys in the proofs from imported files that the server has got. */
   readonly proved: Set<string>;
   /** The spaces for which it has certified us, each with our open question for signatures. */
@@ -135,14 +140,14 @@ export class ServerLinks<A extends AppDefinition> {
   /** Returns how to treat the connection, if the server certifies replicas. */
   onWelcome(
     session: Session, link: LinkId, { keys, user }: Welcome,
-  ): Pick<SyncLinkConfig, 'role' | 'encode'> | undefined {
+  ): Partial<Pick<SyncLinkConfig, 'role' | 'encode' | 'send'>> | undefined {
     const { machine, out, spaces, certificates, signatures } = this.#config;
     if (keys === undefined) return undefined;
     certificates.trust(keys);
     const { replica } = session;
     const server: Server = {
       link, replica, shown: new Map(), toProve: 0, proved: new Set(), asked: new Map(),
-      pulse: new Pulse(TIMES, machine.now, session.roundTripMs),
+      held: undefined, pulse: new Pulse(TIMES, machine.now, session.roundTripMs),
     };
     this.#servers.set(link, server);
     const key = out.publicKeyOf(replica);
@@ -152,11 +157,13 @@ export class ServerLinks<A extends AppDefinition> {
     const former = out.ids.filter((id) => id !== replica).slice(-FORMER_IDS_MAX);
     for (const id of key === undefined ? former : [...former, replica]) {
       server.toProve += 1;
+      server.held ??= [];
       const text = signableKey({ app: machine.app.name, replica: id, user });
       signatures.sign(id, [text], ([signature = '']) => {
         this.say(link, { kind: 'certify', key: out.publicKeyOf(id) ?? '', signature });
         server.toProve -= 1;
         if (server.toProve > 0) return;
+        this.#sendHeld(server);
         for (const space of spaces.keys()) machine.syncLinks.get(link)?.changed(space);
       });
     }
@@ -170,7 +177,23 @@ export class ServerLinks<A extends AppDefinition> {
         }),
       },
       encode: (message) => this.#encode(server, message),
+      send: (frame) => {
+        if (server.held === undefined) machine.out.send(link, frame);
+        else server.held.push(frame);
+      },
     };
+  }
+
+  /** A replica that cannot prove its keys still gets commits, although they have no signatures. */
+  onSigningFailed(): void {
+    for (const server of this.#servers.values()) this.#sendHeld(server);
+  }
+
+  #sendHeld(server: Server): void {
+    const { link, held = [] } = server;
+    server.held = undefined;
+    if (!this.#servers.has(link)) return;
+    for (const frame of held) this.#config.machine.out.send(link, frame);
   }
 
   /** Undefined: the message concerns only the usual exchange, and is a usual one. */
