@@ -201,3 +201,37 @@ test('a call over HTTP that is repeated after a restore gives its job the same k
   await stage.restore(backup);
   expect([before.length, await keysAfterCall()]).toEqual([1, before]);
 });
+
+test.each([1, 2])('a pending update does not overwrite its correction, which was retried after each of %i plain restores', async (restores) => {
+  const { stage, ann, hers, his, backup } = await start();
+  ann.goOffline();
+  await hers.mutate.set({ id: 'valve', value: 340 }).until('saved');
+  const courier = await stage.device('ann');
+  await courier.importUnsynced(await ann.exportUnsynced());
+  await expect.poll(() => valueIn(his, 'valve'), PATIENT).toBe(340);
+  await courier.close();
+  await his.mutate.set({ id: 'valve', value: 34 }).until('committed');
+
+  for (let done = 0; done < restores; done++) {
+    await stage.restore(backup);
+    await expect.poll(() => his.conflicts, PATIENT).toMatchObject([{ outcome: { kind: 'rolled-back' } }]);
+    await his.conflicts[0]?.retry().until('committed');
+  }
+  ann.goOnline();
+  await hers.mutate.add(1).until('committed');
+  expect(hers.conflicts).toMatchObject([{ args: { id: 'valve' }, outcome: { code: 'too-late' } }]);
+  expect(await valueIn(hers, 'valve')).toBe(34);
+});
+
+test('lost updates that are retried in their old order are no conflicts', async () => {
+  const { stage, hers, his, backup } = await start();
+  await hers.mutate.add(1).until('committed');
+  await his.mutate.set({ id: 'valve', value: 340 }).until('committed');
+  await hers.mutate.set({ id: 'valve', value: 34 }).until('committed');
+  await expect.poll(() => valueIn(his, 'valve'), PATIENT).toBe(34);
+
+  await stage.restore(backup);
+  await expect.poll(() => [his.conflicts.length, hers.conflicts.length], PATIENT).toEqual([1, 2]);
+  for (const conflict of [...his.conflicts, ...hers.conflicts]) await conflict.retry().until('committed');
+  expect([await valueIn(hers, 'valve'), hers.conflicts, his.conflicts]).toEqual([34, [], []]);
+});

@@ -26,7 +26,7 @@ import {
 import { dated } from './reissue.js';
 import {
   forgottenError, inDoubt, isOwnCommit, isThereAfter, rolledBack, unverifiedError,
-  type ComparedIds, type RolledBack,
+  type ComparedIds, type LostUpTo, type RolledBack,
 } from './rolled-back.js';
 
 /** The part of `SpaceState` that another history affects. */
@@ -65,12 +65,12 @@ export class HistoryChange {
   }
 
   /** Notes in the pending updates what they follow, before they meet another history. */
-  preparePending(next: string, ledger?: readonly LedgerLine[]): void {
+  preparePending(next: string, lostUpTo?: LostUpTo): void {
     const state = this.#state;
     const { layers: { log }, space, history } = state;
     const last = lastToReturn(state, state.csn);
     const prior = priorAt(state, last);
-    const lost = ledger && !isRecoveringHistory(next) ? this.#lostOfOthers(new Ledger(ledger)) : [];
+    const lost = lostUpTo?.(state.csn) ?? [];
     // Updates from a file have gone ahead of ours so far, but cannot in another history.
     const imported = new Map<ReplicaId, number>();
     for (const entry of log.entries) {
@@ -93,18 +93,31 @@ export class HistoryChange {
     }
   }
 
-  /** See `Context.lost`. `after` is the ledger of the new history. */
-  #lostOfOthers(after: Ledger): [ReplicaId, number][] {
+  /** Compares the old history with the `next` one, whose ledger is `lines`. */
+  lostOfOthers(next: string, lines: readonly LedgerLine[]): LostUpTo {
+    if (isRecoveringHistory(next)) return () => [];
     const { ledger, kept, ids } = this.#state;
+    const after = new Ledger(lines);
     const isGone = ({ replica, seq }: UpdateId): boolean =>
       seq > after.seqOf(replica) && !ids.wasOurs(replica) && replica !== 'lifter';
-    const firsts = kept.entries().flatMap(({ id, body }) => (isGone(id) && body?.formerly) || []);
-    const all = [...ledger.lines().filter(isGone), ...firsts];
-    return byReplica(highest(all.map(({ replica, seq }) => [replica, seq])));
+    const lasts = ledger.lines().filter(isGone);
+    const commits = kept.entries().filter(({ id }) => isGone(id));
+    return (upTo) => {
+      // The ledger also counts the later commits, so take back those that are still kept.
+      const ends = new Map<ReplicaId, number>();
+      const firsts: UpdateId[] = [];
+      for (const { id, csn, of, body } of commits) {
+        if (csn <= upTo && body?.formerly) firsts.push(body.formerly);
+        if (csn > upTo && !of && !ends.has(id.replica)) ends.set(id.replica, id.seq - 1);
+      }
+      const earlier = lasts.map(({ replica, seq }) => ({ replica, seq: ends.get(replica) ?? seq }));
+      const all = [...earlier.filter(isGone), ...firsts];
+      return byReplica(highest(all.map(({ replica, seq }) => [replica, seq])));
+    };
   }
 
   /** Finds the own commits that the new history lacks. `before` is the ledger of the old one. */
-  findLost(own: readonly CommitEntry[], before: Ledger): RolledBack {
+  findLost(own: readonly CommitEntry[], before: Ledger, lostUpTo?: LostUpTo): RolledBack {
     const { ledger: after, layers: { base: tables }, user, ids, history } = this.#state;
     const isKnown = (replica: ReplicaId): boolean => ids.wasOurs(replica);
     // Own commits may outlast their replica id in the list of former ones.
@@ -112,7 +125,7 @@ export class HistoryChange {
       (isOwnCommit(one, isKnown, user) || one.body?.rescued ? [] : one.id.replica)));
     return rolledBack({
       before, after, tables, user, kept: own, isOwn: (id) => isKnown(id) || older.has(id),
-      returns: isRecoveringHistory(history) ? mayReturn : undefined,
+      returns: isRecoveringHistory(history) ? mayReturn : undefined, lostUpTo,
       ...this.#compareIds(own, before),
     });
   }

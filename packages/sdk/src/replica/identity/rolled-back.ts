@@ -6,7 +6,8 @@
  * recovery.
  */
 import { keyText, OUTCOME_TABLE, outcomeIn, type Tables } from '../../model/index.js';
-import { OxbowError, updateKey } from '../../protocol/index.js';
+import { awaitedMax } from '../../protocol/data/limits.js';
+import { byReplica, highest, OxbowError, updateKey } from '../../protocol/index.js';
 import type { CommitEntry, ReplicaId, UpdateId } from '../../protocol/index.js';
 import type { ConflictRecord } from '../outcomes/conflict.js';
 import type { Ledger } from '../log/ledger.js';
@@ -36,6 +37,12 @@ export interface ComparedIds {
   readonly unproven?: readonly ReplicaId[];
 }
 
+/**
+ * Returns the lost commits of other devices up to a csn of the old history (see `Context.lost`).
+ * It includes those whose place is no longer known, which can only cause a needless conflict.
+ */
+export type LostUpTo = (csn: number) => [ReplicaId, number][];
+
 export interface Restored extends ComparedIds {
   /** The recent commits from before the restore, each with its update. */
   readonly kept: readonly CommitEntry[];
@@ -52,6 +59,7 @@ export interface Restored extends ComparedIds {
   readonly tables?: Tables;
   /** Set in a recovery: true if the update is sent again. */
   readonly returns?: ((entry: CommitEntry) => boolean) | undefined;
+  readonly lostUpTo?: LostUpTo | undefined;
 }
 
 export function rolledBack(restored: Restored): RolledBack {
@@ -86,7 +94,7 @@ export function rolledBack(restored: Restored): RolledBack {
       if (isUsed(id)) doubtful--;
       else forgotten--;
     }
-    const record = recordOf(entry);
+    const record = recordOf(entry, restored.lostUpTo);
     if (record === undefined) continue;
     const isBack = isThere(body?.formerly ?? id, record.askedAt);
     if (isBack) hasOtherRun = true;
@@ -135,14 +143,18 @@ export const isOwnCommit = (
     || (body?.rescued === true && author === user);
 
 /** Refused updates have changed nothing, so nobody misses them. */
-function recordOf({ id, at, outcome, effects, body }: CommitEntry): ConflictRecord | undefined {
+function recordOf(
+  { id, csn, at, outcome, effects, body }: CommitEntry, lostUpTo?: LostUpTo,
+): ConflictRecord | undefined {
   if (body === undefined || outcome.kind === 'rejected') return undefined;
-  const { name, version, args, at: askedAt, needs, formerly: firstId = id } = body;
+  const { name, version, args, at: askedAt, needs, formerly: firstId = id, context } = body;
+  const lost = [...lostUpTo?.(csn) ?? [], ...byReplica(context.lost ?? {})].slice(0, awaitedMax);
   return {
     id, csn: 0, at, name, version, args, askedAt,
     attempt: effects.filter(({ table }) => table[0] !== '.'),
     outcome: { kind: 'rolled-back', was: outcome }, effects: [],
     obstacles: [], refused: [], undoes: needs?.undoes, retries: needs?.retries, firstId,
+    ...(lost.length > 0 && { lost: highest(lost) }),
   };
 }
 

@@ -6,7 +6,7 @@
  */
 import { updateKey } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
-import type { Effect, Needs, UpdateId, Value } from '../../protocol/index.js';
+import type { Effect, Needs, UpdateId, Value, VersionVector } from '../../protocol/index.js';
 import type { LogEntry } from '../log/log.js';
 import type { FinalOutcome } from '../log/receipt.js';
 
@@ -70,6 +70,8 @@ export interface ConflictRecord {
    * had first.
    */
   readonly firstId?: UpdateId | undefined;
+  /** The lost commits of other devices that came before this one. A retry names them. */
+  readonly lost?: VersionVector | undefined;
   /** Set if the update has taken effect, but not as people were shown. See `Conflict.changed`. */
   readonly changed?: 'result' | 'order' | 'undo' | undefined;
   /**

@@ -33,12 +33,15 @@ export interface Call {
   readonly lostAt?: number | undefined;
   /** Stands for the history of that commit. The server only needs to see that it is not its own. */
   readonly lostIn?: string | undefined;
+  /** The commits of other devices that were lost along with it. See `Context.lost`. */
+  readonly follows?: Update['context']['lost'];
   readonly retries?: Needs['retries'];
 }
 
 /** Creates the next update. Errors: those of `SpaceReplica.mutate`. */
 export function checkedEntry<A extends AppDefinition>(
-  state: SpaceState<A>, { name, args, now, formerly, lostAt = 0, lostIn = '', retries }: Call,
+  state: SpaceState<A>,
+  { name, args, now, formerly, lostAt = 0, lostIn = '', follows, retries }: Call,
 ): LogEntry {
   const { runner } = state;
   runner.mustBeIdle('mutate');
@@ -62,6 +65,7 @@ export function checkedEntry<A extends AppDefinition>(
     const aheadMs = at - update.at;
     if (aheadMs > 0) update = { ...update, at, context: { ...update.context, aheadMs } };
   }
+  if (follows) update = { ...update, context: { ...update.context, lost: follows } };
   if (retries) update = { ...update, needs: { policy: 'reject', seqs: {}, retries } };
   if (runner.app.version > 1) update = { ...update, app: runner.app.version };
   if (copiedUnits() > SURELY_FITS) mustFit(update);
