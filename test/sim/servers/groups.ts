@@ -53,9 +53,9 @@ export class Groups {
   }
 
   /**
-   * True if each group has a leader, all its voters are running, and all members have the same
-   * slots in their states. Servers must keep nothing of a group that they have left, or that has
-   * ended. `members`: the servers that belong to the cluster.
+   * True if each group has a leader, all its voters are running, and all members have every
+   * chosen slot in their states. Servers must keep nothing of a group that they have left, or that
+   * has ended. `members`: the servers that belong to the cluster.
    */
   isSettled(members: readonly SimNode[]): boolean {
     const areThere = this.#count === 0 || members.every((node) =>
@@ -67,10 +67,13 @@ export class Groups {
       const { voters = [], learners = [] } = this.#newest(group) ?? {};
       const copies = this.#membersOf(group);
       const slots = new Set(copies.map((node) => node.groupStores.get(group)?.disk.appliedSlot));
+      // Equal states are not enough, because all of them may still wait for their disks.
+      const areApplied = copies.every((node) =>
+        (node.groupStores.get(group)?.disk.appliedSlot ?? 0) >= (node.members.get(group)?.chosenSlot ?? 0));
       const hasLeftover = members.some((node) => !copies.includes(node) &&
         (node.groupStores.has(group) || node.loggedGroups.includes(group)));
       return voters.length > 0 && !hasLeftover && learners.length === 0 && copies.length === voters.length &&
-        slots.size === 1 && copies.some((node) => node.members.get(group)?.isLeading);
+        slots.size === 1 && areApplied && copies.some((node) => node.members.get(group)?.isLeading);
     });
   }
 

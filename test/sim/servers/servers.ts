@@ -253,8 +253,8 @@ export class Servers implements Part {
   }
 
   /**
-   * True if the members of the group have the same state on disk, and the rows of all spaces have
-   * the same version of the app.
+   * True if the members of the group have every chosen slot in their states on disk, and the rows
+   * of all spaces have the same version of the app.
    */
   get isSettled(): boolean {
     if (this.#away !== undefined || this.#regroupings?.isSettled === false) return false;
@@ -267,7 +267,8 @@ export class Servers implements Part {
     const members = this.#members();
     const slot = members.find(({ isLeading }) => isLeading)?.appliedSlot;
     return slot !== undefined && this.#areAllRefilled() &&
-      members.every(({ appliedSlot, isPurging }) => appliedSlot === slot && !isPurging) && this.#groups.isSettled(members);
+      members.every(({ appliedSlot, hasAppliedAll, isPurging }) => appliedSlot === slot && hasAppliedAll && !isPurging) &&
+      this.#groups.isSettled(members);
   }
 
   /**

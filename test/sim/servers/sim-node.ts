@@ -242,6 +242,11 @@ export class SimNode {
     return this.store.disk.appliedSlot;
   }
 
+  /** True if the state of group 0 has every slot that this server knows to be chosen. */
+  get hasAppliedAll(): boolean {
+    return this.appliedSlot >= (this.#run?.chosenSlot ?? 0);
+  }
+
   get state(): string {
     const { configuration, chosenSlot } = this.#run ?? {};
     return `${this.id ?? this.name} ${this.readiness?.state ?? 'down'} ${this.isLeading ? 'leading' : 'following'} ` +
