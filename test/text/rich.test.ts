@@ -2,7 +2,7 @@
 import './dom.js';
 import { destroyStorage, memory } from '@oxbow/sdk';
 import { docOf, proseMirrorText, type RichTextOptions } from '@oxbow/sdk/text/prosemirror';
-import { openText, paragraphsOf, passagesOf } from '@oxbow/sdk/text';
+import { openText, paragraphsOf, passagesOf, type TextContent } from '@oxbow/sdk/text';
 import { Editor, Extension } from '@tiptap/core';
 import StarterKit from '@tiptap/starter-kit';
 import { joinBackward, joinUp, lift, setBlockType, splitBlock, toggleMark, wrapIn } from 'prosemirror-commands';
@@ -119,6 +119,31 @@ describe('a rich text', () => {
     expect([ann.view.state.doc.toString(), ann.text.toString()]).toEqual(['doc(paragraph("A draft!"))', '\nA draft!']);
     ann.space.mutate.put({ id: 'p', draft: paragraphsOf('one\r\n\ntwo') as never });
     expect(docOf(openText(ann.space, 'write', 'p'), schema).toString()).toBe('doc(paragraph("one"), paragraph, paragraph("two"))');
+  });
+
+  it.each<[string, (ann: Writer, version: TextContent) => void]>([
+    ['restores a version without that block', (ann, version) => ann.text.restore(version)],
+    ['joins the block to the first one and deletes both', (ann) => {
+      ann.run(joinBackward, 6);
+      ann.change((tr) => tr.delete(0, tr.doc.child(0).nodeSize));
+    }],
+  ])('shows words that have lost their marker in a paragraph, and stores it with the next edit, if Ann %s', async (_, remove) => {
+    const [ann, bob] = await pair([node('heading', 'end')]);
+    const version = ann.text.content();
+    ann.change((tr) => tr.insert(0, [node('paragraph', 'one'), node('paragraph', 'two')]));
+    await settle(ann, bob);
+    part(ann, bob);
+
+    remove(ann, version);
+    bob.change((tr) => tr.insertText('NEW', 9));
+    await settle(ann, bob);
+    expect(ann.text.content()[0]?.piece).toBe('NEW');
+    expectAll([ann, bob], 'doc(paragraph("NEW"), heading("end"))');
+
+    ann.change((tr) => tr.insertText('!', 4));
+    await settle(ann, bob);
+    expect(bob.text.content()[0]?.piece).toMatchObject({ block: [{ type: 'paragraph' }] });
+    expectAll([ann, bob], 'doc(paragraph("NEW!"), heading("end"))');
   });
 
   it('is the same in two editors of one page', async () => {
