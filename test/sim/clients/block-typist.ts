@@ -36,7 +36,7 @@ export class BlockTypist {
 
   /** Returns undefined if the action has changed nothing. */
   edit(): TextEdit | undefined {
-    this.#editor.atomically(() => this.#act());
+    this.#editor.atomically(() => (this.#screen.startsWith('\n') ? this.#act() : this.#repairStart()));
     this.#mustShow('an action on blocks does what its author sees', this.#screen, this.#editor.shown.slice(0, Infinity));
     return this.#editor.write();
   }
@@ -49,6 +49,16 @@ export class BlockTypist {
     this.#mustShow('an editor shows the text of its replica', printed(stored), printed(shown.content()));
   }
 
+  /**
+   * A merge can leave a text without its first marker, as when one person types in a block that
+   * another has deleted by a restore. The ProseMirror binding then shows the default block, and
+   * stores it before the user's next edit.
+   */
+  #repairStart(): void {
+    this.#editor.insertBlock(0, { block: [{ type: 'paragraph' }], keep: 0 }, 0, true);
+    this.#put(0, 0, '\n');
+  }
+
   #act(): void {
     const [editor, random, screen] = [this.#editor, this.#random, this.#screen];
     const near = random.chance(0.5) ? random.int(1, screen.length + 1) : Math.min(this.#cursor, screen.length);
@@ -56,7 +66,7 @@ export class BlockTypist {
     const at = this.#cursor = random.pick([near, near, start + 1, end]);
     const [previous, marker] = [editor.markerBefore(start), editor.markerBefore(at)];
     const next = editor.markerBefore(end + 1);
-    if (marker === undefined) throw new Violation('a rich text begins with a block', this.#where);
+    if (marker === undefined) throw new Violation('an editor finds the marker of the block at its cursor', this.#where);
 
     switch (random.pick(ACTIONS)) {
       case 'type': {
