@@ -155,6 +155,19 @@ describe('an update over several spaces', () => {
     expect(bob.money('home/bob')).toBe(13);
   });
 
+  it.each(['home/ann', 'home/bob'])('is shown together even if a late refusal has stopped the sync of %s', (stopped) => {
+    const { server, devices: [ann, bob] } = world({ ann: ['ann'], bob: ['ann', 'bob'] });
+    if (ann === undefined || bob === undefined) throw new Error('two devices were made');
+    // The refusal has crossed Bob's request for the space, so the server still sends commits.
+    bob.hear({ kind: 'fail', space: spaceOf(stopped), code: 'space-contended', message: 'Later.', retryMs: 100 });
+    ann.open('home/ann').mutate('give', { to: 'home/bob', amount: 3 }, 1);
+    settle(server, [ann, bob]);
+    expect([bob.money('home/ann'), bob.money('home/bob')]).toEqual([10, 10]);
+    server.pass(100);
+    settle(server, [ann, bob]);
+    expect([bob.money('home/ann'), bob.money('home/bob')]).toEqual([7, 13]);
+  });
+
   it('invites a person to only one of two meetings at the same hour, and tells the other author why', () => {
     const { server, devices } = world({ ann: ['ann', 'cal'], bob: ['bob', 'cal'], cal: ['cal'] });
     const [ann, bob, cal] = devices;

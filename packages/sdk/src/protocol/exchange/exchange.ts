@@ -98,6 +98,10 @@ export class Exchange {
     });
   }
 
+  get isReceiving(): boolean {
+    return this.#receiver.feed !== 'none';
+  }
+
   get isTransferring(): boolean {
     return this.#receiver.isTransferring;
   }

@@ -92,6 +92,11 @@ export class LinkExchanges {
     return this.#asked.get(space);
   }
 
+  /** False while we drop the peer's data for the space, as from a refusal until we ask again. */
+  isReceiving(space: SpaceId): boolean {
+    return this.#exchanges.get(space)?.isReceiving === true;
+  }
+
   /** True while all rows of the space are on their way to us. */
   isTransferring(space: SpaceId): boolean {
     return this.#exchanges.get(space)?.isTransferring === true;

@@ -105,12 +105,15 @@ export interface Together {
   overdue(now: number): readonly Arrived[];
 }
 
+/** Tells which messages of a space would be used if they were handled now. */
+export type Receivers = Pick<LinkExchanges, 'isReceiving' | 'isTransferring'>;
+
 /**
  * `csnOf`: returns the number of the last commit that is here. Undefined if no commits are expected
- * in that space. `isTransferring`: true while all rows of the space are on their way.
+ * in that space.
  */
 export type NewTogether = (
-  csnOf: (space: SpaceId) => number | undefined, isTransferring: (space: SpaceId) => boolean,
+  csnOf: (space: SpaceId) => number | undefined, receivers: Receivers,
 ) => Together;
 
 export interface SyncLinkConfig {
@@ -191,13 +194,6 @@ export class SyncLink {
     session, send, owner, now, wanted, left, newTogether, Commits, role = AUTHORITY, encode,
     keptSlices,
   }: SyncLinkConfig) {
-    this.#together = newTogether?.((space) => {
-      const talk = this.#talks.get(space);
-      // A commit waits only briefly for its parts in other spaces, so these skip the queue.
-      if (talk && this.#queued.has(space)) this.#open(talk.space);
-      const isSilent = talk?.isSilent === true && (talk.retryAtMs ?? 0) > this.#nowMs;
-      return isSilent ? undefined : talk?.space.replica.csn;
-    }, (space) => this.#exchanges.isTransferring(space));
     this.#role = role;
     this.session = session;
     this.sinceMs = now;
@@ -226,6 +222,13 @@ export class SyncLink {
       left: left ?? ((space) => this.#onLeft(space)),
       pumpSoon: () => owner.endTurnSoon(),
     }, Commits);
+    this.#together = newTogether?.((space) => {
+      const talk = this.#talks.get(space);
+      // A commit waits only briefly for its parts in other spaces, so these skip the queue.
+      if (talk && this.#queued.has(space)) this.#open(talk.space);
+      const isSilent = talk?.isSilent === true && (talk.retryAtMs ?? 0) > this.#nowMs;
+      return isSilent ? undefined : talk?.space.replica.csn;
+    }, this.#exchanges);
   }
 
   get replica(): ReplicaId {

@@ -26,7 +26,9 @@ const part = (csn: number, wholeCsn: number) =>
   commits('b', csn, { of: { space: space('a'), csn: wholeCsn, id } });
 
 function bench(held: Record<string, number> = { a: 0, b: 0 }, isTransferring = true) {
-  const together = new CommitsTogether((of) => held[of], () => isTransferring);
+  const together = new CommitsTogether((of) => held[of], {
+    isReceiving: () => true, isTransferring: () => isTransferring,
+  });
   const shown = (arrived: readonly Arrived[]): string[] => arrived.map(({ message }) => {
     if (message.kind !== 'commits') return `${message.space} ${message.kind}`;
     const csn = message.entries[0]?.csn ?? 0;
@@ -77,6 +79,18 @@ describe('the commits of an update over several spaces', () => {
     const all: SpaceMessage = { kind: 'transferred', space: space('b'), csn: 5, pages: 1 };
     expect(add(all)).toEqual(['b transferred']);
     expect(add(commits('b', 6))).toEqual(['b6']);
+  });
+
+  it.each<SpaceMessage>([
+    { kind: 'fail', space: space('b'), code: 'not-leader', message: 'No leader.', retryMs: 100 },
+    { kind: 'leave', space: space('b') },
+  ])('wait on if one of them is queued behind a $kind, after which it would be dropped', (end) => {
+    const { add } = bench({ a: 0, b: 0, c: 0 });
+    add(commits('b', 1, { parts: { [space('c')]: 1 } }));
+    add(end);
+    add(part(2, 1));
+    add(whole(1, 2));
+    expect(add(commits('c', 1))).toEqual(['b1', `b ${end.kind}`, 'c1']);
   });
 
   it('are handled alone if the others do not come in time', () => {

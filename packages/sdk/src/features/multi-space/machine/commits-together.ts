@@ -6,7 +6,7 @@
  * `csn` is the number of a commit in its space.
  */
 import type { CommitEntry, SpaceId, SpaceMessage } from '../../../protocol/index.js';
-import type { Arrived, Together } from '../../../replica/links/sync-link.js';
+import type { Arrived, Receivers, Together } from '../../../replica/links/sync-link.js';
 
 /** How long a commit waits for the commits of the same update in other open spaces, ms. */
 export const partsWaitMs = 2_000;
@@ -22,7 +22,7 @@ export class CommitsTogether implements Together {
    * there.
    */
   readonly #csnOf: (space: SpaceId) => number | undefined;
-  readonly #isTransferring: (space: SpaceId) => boolean;
+  readonly #receivers: Receivers;
   /** The messages of each space that wait, in the order in which they came. */
   readonly #queues = new Map<SpaceId, Held[]>();
   /** For each space, the lowest commit that the first message of a queue waits for. */
@@ -30,11 +30,9 @@ export class CommitsTogether implements Together {
   #arrivals = 0;
 
   /** See `NewTogether`. */
-  constructor(
-    csnOf: (space: SpaceId) => number | undefined, isTransferring: (space: SpaceId) => boolean,
-  ) {
+  constructor(csnOf: (space: SpaceId) => number | undefined, receivers: Receivers) {
     this.#csnOf = csnOf;
-    this.#isTransferring = isTransferring;
+    this.#receivers = receivers;
   }
 
   get deadlineMs(): number {
@@ -88,12 +86,16 @@ export class CommitsTogether implements Together {
 
   /**
    * The number of the last commit that the space has after these messages. Some bring nothing:
-   * those that follow a gap, and the end of a transfer that was begun anew meanwhile.
+   * those that follow a gap, the end of a transfer that was begun anew meanwhile, and all that come
+   * while the exchange is stopped. The last happens if a refusal has crossed our request for the
+   * space, because the other side answers that request while we wait to ask again.
    */
   #reached(space: SpaceId, count: number): number {
     let csn = this.#csnOf(space) ?? 0;
-    let isTransferring = this.#isTransferring(space);
+    if (!this.#receivers.isReceiving(space)) return csn;
+    let isTransferring = this.#receivers.isTransferring(space);
     for (const { message } of this.#queues.get(space)?.slice(0, count) ?? []) {
+      if (stopsReceiving(message)) break;
       if (message.kind === 'transfer') isTransferring = true;
       const [first] = entriesOf(message);
       const isUsed = first === undefined ? isTransferring : first.csn <= csn + 1;
@@ -129,6 +131,9 @@ export class CommitsTogether implements Together {
 
 const entriesOf = (message: SpaceMessage | undefined): readonly CommitEntry[] =>
   (message?.kind === 'commits' ? message.entries : []);
+
+const stopsReceiving = (message: SpaceMessage): boolean =>
+  message.kind === 'leave' || (message.kind === 'fail' && message.sendingOnly !== true);
 
 const isJoined = ({ parts, of }: CommitEntry): boolean => parts !== undefined || of !== undefined;
 

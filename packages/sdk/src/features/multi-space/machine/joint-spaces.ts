@@ -38,7 +38,7 @@ export const joinSpaces: JoinSpaces = (machine) => {
     }
   };
   return {
-    newTogether: (csnOf, isTransferring) => new CommitsTogether(csnOf, isTransferring),
+    newTogether: (csnOf, receivers) => new CommitsTogether(csnOf, receivers),
     neighboursOf: (space) => new JointSpace(space, find, { predecessors, sending }),
     opened: (space) => {
       // An app may open many spaces offline, so this must not go through all logs each time.
