@@ -77,6 +77,31 @@ test('an author is told if a file has brought a lost update back after a plain r
   expect(stage.reports.map(({ error }) => error.code)).toContain('recovery-unverified');
 });
 
+test('an author is told if a file has brought a lost update back under its old ID', async () => {
+  const stage = await Stage.start(app);
+  const backup = await stage.backUp();
+  await stage.stop();
+  // The file is written before the first sync, so it names no history that could be outdated.
+  const ann = await stage.device('ann');
+  const hers = await ann.open('site');
+  const receipt = hers.mutate.add(1);
+  await receipt.until('saved');
+  const file = await ann.exportUnsynced();
+  await stage.restart();
+  await receipt.until('committed');
+  ann.goOffline();
+  await stage.restore(backup);
+  const his = await (await stage.device('bob')).open('site');
+  await his.mutate.add(5).until('committed');
+  await (await stage.device('ann')).importUnsynced(file);
+  await expect.poll(() => valueIn(his, 'sum'), PATIENT).toBe(6);
+
+  ann.goOnline();
+
+  await expect.poll(() => valueIn(hers, 'sum'), PATIENT).toBe(6);
+  expect(stage.reports.map(({ error }) => error.code)).toContain('recovery-unverified');
+});
+
 test('a receipt from before a recovery can be undone, even if its update had a new id already', async () => {
   const { stage, hers, backup } = await start();
   const first = hers.mutate.add(5);

@@ -3,13 +3,14 @@
  * lost now.
  */
 import { expect, test } from 'vitest';
+import { outcomeEffect } from '../../model/index.js';
 import { tabId } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
 import { issuedAnew } from '../../features/tabs/machine/tab-side.js';
 import { committed, foreign, OneSpace, putBy, replicaId } from '../testing/one-space.js';
 import { Primary } from '../testing/primary.js';
 import { shelfApp } from '../testing/shelf-app.js';
-import type { UpdateId } from '../../protocol/index.js';
+import type { Outcome, UpdateId } from '../../protocol/index.js';
 import { Ledger } from '../log/ledger.js';
 import { rolledBack } from './rolled-back.js';
 
@@ -450,4 +451,33 @@ test('the user is warned if the last number of a new history is that of a commit
 
   expect(world.inbox).toEqual([['3', 'rolled-back']]);
   expect(world.one.errors).toMatchObject([DOUBT]);
+});
+
+/** The commit me/1, and a restored server that has run it again from a file, with the same csn. */
+function broughtBackUnderItsId(outcome: Outcome): Restored {
+  const world = new Restored();
+  world.put('1');
+  world.sync();
+  const restored = new Primary(shelfApp, 'restored', {
+    user: () => 'ann',
+    overrule: ({ id, at }) => ({ outcome, effects: [outcomeEffect(id, { csn: 1, outcome, madeAt: at })] }),
+  });
+  restored.receive(world.primary.entries.flatMap(({ id, lamport, body }) => (body ? { ...body, id, lamport } : [])));
+  restored.commit(0);
+  expect(world.one.space.receiveBase(restored.base()).kind).toBe('ok');
+  return world;
+}
+
+test('the author is warned if a file has brought a lost update back under its old id and csn', () => {
+  const world = broughtBackUnderItsId({ kind: 'applied' });
+
+  expect(world.inbox).toEqual([]);
+  expect(world.one.errors).toMatchObject([{ code: 'recovery-unverified' }]);
+});
+
+test('a lost update is listed if it has come back under its old id and was rejected', () => {
+  const world = broughtBackUnderItsId({ kind: 'rejected', code: 'shelf-full' });
+
+  expect(world.inbox).toEqual([['1', 'rolled-back']]);
+  expect(world.one.errors).toEqual([]);
 });

@@ -21,7 +21,7 @@ export interface RolledBack {
   readonly forgotten: number;
   /** True if further updates may be lost, because only their numbers suggest that they are kept. */
   readonly mayLackMore: boolean;
-  /** True if the rows include another run of a lost update, whose result may differ. */
+  /** True if the rows may include another run of a lost update, whose result may differ. */
   readonly hasOtherRun: boolean;
   /** True if the new history lacks this number, or a copy has used the replica id there. */
   readonly isGone: (id: UpdateId) => boolean;
@@ -85,16 +85,25 @@ export function rolledBack(restored: Restored): RolledBack {
   const records: ConflictRecord[] = [];
   for (const entry of kept) {
     const { id, body } = entry;
-    if (!isOwnCommit(entry, isOwn, user) || isKept(id)) continue;
+    if (!isOwnCommit(entry, isOwn, user)) continue;
+    const record = recordOf(entry, restored.lostUpTo);
     if (!isGone(id)) {
-      doubtful++;
+      if (!isKept(id)) doubtful++;
+      // A file can bring a lost update back under its old id, so that its number looks kept. The
+      // server stores the outcome of such an update with its time, until the author has seen it.
+      const stored = tables && outcomeIn(tables, id);
+      if (record === undefined || stored === undefined) continue;
+      if (stored.outcome.kind === 'rejected') records.push(record);
+      else if (stored.madeAt === record.askedAt) {
+        // Two runs can have the same csn, so an equal one is not enough to spare the author.
+        hasOtherRun ||= isOwn(id.replica) || stored.csn !== entry.csn;
+      }
       continue;
     }
     if (isOwn(id.replica)) {
       if (isUsed(id)) doubtful--;
       else forgotten--;
     }
-    const record = recordOf(entry, restored.lostUpTo);
     if (record === undefined) continue;
     const isBack = isThere(body?.formerly ?? id, record.askedAt);
     if (isBack) hasOtherRun = true;
