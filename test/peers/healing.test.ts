@@ -84,6 +84,23 @@ describe('a silent link', () => {
     expect([ann.linkCount, bob.linkCount, usersOf(bob)]).toEqual([1, 1, ['ann']]);
   });
 
+  it('is replaced at once, although calls failed during an earlier outage', () => {
+    const world = new World();
+    const office = prepared(world, 'office', 'at the office');
+    const ann = prepared(world, 'ann');
+    loseServer(world);
+    world.part(() => true);
+    world.pass(100);
+    world.mend();
+    world.pass(1);
+    expect(usersOf(ann)).toEqual(['office']);
+    world.silence(ann, office);
+    world.pass(22);
+    ann.add(1);
+    world.settle();
+    expect([office.total(), usersOf(ann)]).toEqual([1, ['office']]);
+  });
+
   it('takes no place of a link that answers, and the oldest of too many ends', () => {
     const world = new World();
     const ann = prepared(world, 'ann');

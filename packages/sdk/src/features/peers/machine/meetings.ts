@@ -289,6 +289,14 @@ export class Meetings {
     else this.#missed.delete(replica);
   }
 
+  /**
+   * The link to that replica has fallen silent. Because it has worked until now, attempts that
+   * failed earlier must not delay its replacement.
+   */
+  fellSilent(replica: ReplicaId): void {
+    this.#missed.delete(replica);
+  }
+
   get #hasRoom(): boolean {
     return this.#config.linked().size + this.#meetings.size < this.#config.linksMax;
   }

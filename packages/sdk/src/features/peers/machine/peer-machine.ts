@@ -625,12 +625,13 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Pee
     for (const taking of this.markers.takings) taking.tick();
     for (const end of [...this.#ends.values()]) {
       if (end.isReplaced(now)) end.guest.cut(SECOND_LINK);
-      else if (end.tick(now)) this.#onSilent();
+      else if (end.tick(now)) this.#onSilent(end);
     }
   }
 
   /** Others are called in place of a silent link. Of too many, the longest silent one ends. */
-  #onSilent(): void {
+  #onSilent(end: PeerEnd): void {
+    if (end.isMember) this.#meetings.fellSilent(profileOf(end.guest.replica));
     this.#meetings.lookAgain();
     const silent = [...this.#ends.values()].filter(({ isSilent }) => isSilent)
       .sort((a, b) => b.pulse.heardMs - a.pulse.heardMs);
