@@ -90,6 +90,11 @@ export class MemberDisk {
     if (this.#bytesSince >= this.#options.checkpointBytes) this.checkpoint();
   }
 
+  /** Call this when the member needs no value that it has accepted after `slot` so far. */
+  endsAt(slot: number): void {
+    for (const run of this.#runs) run.highestSlot = Math.min(run.highestSlot, slot);
+  }
+
   /**
    * Writes the member's id, base and promise again. Then lets the log delete the older records that
    * are no longer needed.

@@ -237,3 +237,42 @@ describe('a PaxosLog group with three members', () => {
     expect(textsOf(trio)).toEqual([['a'], ['a'], ['a']]);
   });
 });
+
+describe('a former leader with proposals that were never chosen', () => {
+  /** The proposals lie beyond the end of the next leader's log, so nothing replaces them. */
+  function replaced(): { trio: LogTrio; former: number } {
+    const { trio, leader, followers } = running();
+    for (const node of followers) trio.crash(node);
+    propose(trio, leader, 'secret 1', 'secret 2', 'secret 3', 'secret 4');
+    trio.crash(leader);
+    for (const node of followers) trio.start(node);
+    propose(trio, trio.leader(), 'erase');
+    trio.start(leader);
+    trio.pass(500);
+    expect(trio.heard[leader]?.texts).toEqual(['erase']);
+    trio.apply(leader);
+    trio.settle();
+    return { trio, former: leader };
+  }
+
+  function hasSecret(trio: LogTrio, node: number): boolean {
+    const files = [...trio.disks[node]?.files.values() ?? []];
+    return files.some(({ durable }) => new TextDecoder().decode(durable).includes('secret'));
+  }
+
+  it('removes them from its disk in a purge, even if the group writes nothing more', () => {
+    const { trio, former } = replaced();
+    expect(hasSecret(trio, former)).toBe(true);
+    const ends: (Error | undefined)[] = [];
+    trio.logs[former]?.purge((error) => ends.push(error));
+    trio.pass(10_000);
+    expect(ends).toEqual([undefined]);
+    expect(hasSecret(trio, former)).toBe(false);
+
+    trio.crash(former);
+    trio.start(former);
+    propose(trio, trio.leader(), 'later');
+    trio.pass(500);
+    expect(trio.heard[former]?.texts).toEqual(['later']);
+  });
+});

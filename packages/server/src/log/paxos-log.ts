@@ -415,7 +415,9 @@ export class PaxosLog implements CommitLog {
   #maybePurge(): void {
     if (this.#purging === 0) return;
     this.#input((member, now) => member.forget(now));
-    if (this.#phase === 'running') this.#disk.checkpoint();
+    if (this.#phase !== 'running') return;
+    this.#disk.endsAt(this.#mustRun().member.lastSlot);
+    this.#disk.checkpoint();
   }
 
   /** Returns a part of what this group still needs of its log. Undefined: try again later. */

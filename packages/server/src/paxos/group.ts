@@ -131,6 +131,10 @@ export class GroupMember implements PaxosMember {
     return this.#core.learner.toldSlot;
   }
 
+  get lastSlot(): number {
+    return this.#core.acceptor.log.end;
+  }
+
   get lacksState(): boolean {
     return this.#core.learner.lacksState;
   }

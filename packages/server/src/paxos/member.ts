@@ -26,6 +26,8 @@ export interface PaxosMember {
   readonly configuration: Configuration;
   /** The last slot that this member has reported as chosen. */
   readonly chosenSlot: number;
+  /** This member has no value after this slot, whether chosen or not. */
+  readonly lastSlot: number;
   /**
    * True if the tables on disk were lost and no copy has arrived yet. The member then votes, but
    * cannot lead.
@@ -92,7 +94,10 @@ export interface PaxosMember {
    * deleted.
    */
   applied(slot: number, now: number): void;
-  /** Deletes all log entries that the tables on disk include, however few they are. */
+  /**
+   * Deletes all log entries that the tables on disk include, however few they are, and the
+   * proposals of earlier leaders that can no longer be chosen.
+   */
   forget(now: number): void;
   /**
    * Returns the records that restore all slots after `slot`, in parts of about `bytesMax`. Call

@@ -74,6 +74,15 @@ export class AcceptedLog {
     this.#bytes += valueBytes(entry.value);
   }
 
+  /** Deletes the value of one slot. */
+  remove(slot: number): void {
+    const entry = this.at(slot);
+    invariant(entry !== undefined, 'only a slot with a value loses it');
+    this.#bytes -= valueBytes(entry.value);
+    this.#row[this.#head + slot - this.#base - 1] = undefined;
+    while (this.#row.length > this.#head && this.#row.at(-1) === undefined) this.#row.pop();
+  }
+
   /** Deletes all slots up to `base`, also those without a value. */
   trim(base: number): void {
     while (this.#base < base && this.#head < this.#row.length) {

@@ -114,3 +114,20 @@ describe('a member that votes and accepts values (Paxos Made Simple, section 2.2
     expect(full.said('accepted').at(-1)?.upTo).toBe(3);
   });
 });
+
+describe('a member that writes its log again', () => {
+  function repeatedSlots(bench: Bench): number[] | undefined {
+    bench.member.forget(bench.now);
+    return bench.member.repeat(0, Infinity)?.records
+      .flatMap((record) => (record.kind === 'accepted' ? [record.slot] : []));
+  }
+
+  it('keeps the proposals of an earlier leader only until an entry of a later leader is chosen', () => {
+    const bench = acceptor();
+    bench.accept(one, 1, [begin(one), ...['v', 'w', 'x', 'y'].map((word) => command(one, word))], 1);
+    bench.accept(two, 2, [begin(two)], 1);
+    expect(repeatedSlots(bench)).toEqual([1, 2, 3, 4, 5]);
+    bench.accept(two, 3, [command(two, 'z')], 2);
+    expect(repeatedSlots(bench)).toEqual([1, 2, 3]);
+  });
+});

@@ -86,6 +86,25 @@ export class Acceptor {
   }
 
   /**
+   * Forgets the values after `chosenSlot` that were accepted under a lower ballot than `epoch`,
+   * which is the origin of the value chosen in that slot. Otherwise they would stay until the log
+   * grows over them, and in an idle group it never does.
+   *
+   * No such vote can help to choose a value. A lower ballot that proposed its own value for
+   * `chosenSlot` has lost that slot, and slots are confirmed only in order. A lower ballot that
+   * knew the slot as chosen came after a majority had promised `epoch`. And this member has not
+   * voted under a later list of members, because it would then know the stop-sign as chosen.
+   */
+  forgetSuperseded(chosenSlot: number, epoch: Ballot): void {
+    for (let slot = this.log.end; slot > chosenSlot; slot--) {
+      const entry = this.log.at(slot);
+      if (entry === undefined || compareBallots(entry.ballot, epoch) >= 0) continue;
+      this.log.remove(slot);
+      this.#heldBallot = undefined;
+    }
+  }
+
+  /**
    * The accepted values after `slot` as records, about `bytesMax` bytes of them. `next`: the last
    * slot of this part, if others follow.
    */

@@ -205,9 +205,12 @@ export class Learner {
 
   /**
    * Deletes all log entries that the tables on disk include. Members that lack some of them get a
-   * copy of the tables instead.
+   * copy of the tables instead. Also deletes proposals of earlier leaders that were never chosen,
+   * because they may contain data that was erased since.
    */
   forget(now: number): void {
+    const { slot, epoch } = this.#course.base;
+    if (epoch !== undefined) this.#options.acceptor.forgetSuperseded(slot, epoch);
     if (this.#trail.slot < this.#appliedSlot) this.#trim(now, { slots: 0, bytes: 0 });
   }
 
