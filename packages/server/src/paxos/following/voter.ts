@@ -101,10 +101,13 @@ export class Voter {
    * Returns true if `from` is a voter, so that it may ask for promises. If it is not, but has more
    * chosen entries than this member, a newer configuration may have made it a voter. This member
    * then asks `from` for these entries.
+   *
+   * A member that has lost its tables does not answer a voter that needs entries which it has
+   * deleted. Its promise would make that voter wait for a copy of tables that nobody may have.
    */
   #mayAsk(from: MemberId, fromSlot: number, now: number): boolean {
-    const { learner } = this.#core;
-    if (isVoter(learner.configuration, from)) return true;
+    const { learner, acceptor: { log } } = this.#core;
+    if (isVoter(learner.configuration, from)) return !learner.lacksState || fromSlot > log.base;
     if (fromSlot > learner.chosenSlot + 1) this.#catchUp.want(from, now);
     else this.maybeSayRemoved(from);
     return false;

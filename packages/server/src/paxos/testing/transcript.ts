@@ -71,6 +71,13 @@ const commands: Readonly<Record<string, Command>> = {
   loses: (stage, name) => stage.node(name).loseState(),
   /** `> b saves` writes the tables of node b to disk. Then it may delete old log entries. */
   saves: (stage, name) => stage.node(name).save(),
+  /** `> b purges` saves the tables of node b, and deletes all log entries that they include. */
+  purges: (stage, name) => {
+    const node = stage.node(name);
+    node.save();
+    node.member?.forget(stage.world.now);
+    node.sync();
+  },
   /** `> keep 2` sets how many old log entries each node keeps for others that lag behind. */
   keep: (stage, _name, [slots]) => stage.limit({ keptSlotsMax: Number(slots) }),
   lease: (stage, _name, [word]) => stage.limit({ leaseReads: word !== 'off' }),
