@@ -38,6 +38,14 @@ const bugs: readonly Omit<PlantedBug, 'home'>[] = [
     });`,
   },
   {
+    name: 'present-votes-purged',
+    what: 'a purge also deletes the votes for the present leader',
+    breaks: 'a slot has one value for ever',
+    file: `${paxos}/slots/acceptor.ts`,
+    find: 'compareBallots(entry.ballot, epoch) >= 0) continue;',
+    put: 'compareBallots(entry.ballot, epoch) > 0) continue;',
+  },
+  {
     name: 'hole-filled-with-a-command',
     what: 'a new leader fills a hole in the log with a command instead of a no-op',
     breaks: 'commands take effect once and in order',

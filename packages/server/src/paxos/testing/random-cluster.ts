@@ -372,6 +372,8 @@ export class RandomCluster {
     // All nodes lose their power at once.
     if (random() < 0.004) for (const node of nodes) if (node.isUp) this.#restart(node);
     this.#usurp(random, nodes);
+    // A purge also deletes votes for earlier leaders, which must not matter to later elections.
+    for (const node of nodes) if (random() < 0.01) node.member?.forget(this.#world.now);
   }
 
   #disturbPromise(random: () => number, node: TestNode, candidate: MemberId): void {
