@@ -219,6 +219,17 @@ describe.each([['Ann', [0, 1]], ['Bob', [1, 0]]])('if %s reaches the server firs
   });
 });
 
+it('a change that was meant for words does not bring back their old marker, which was replaced as an empty line', async () => {
+  const { team, ann, bob, act, expectAll } = await page(p('our'), p('plan'));
+  act(ann, behind('plan'), heading);
+  // The old marker stays with the line that Bob types in front of the words.
+  act(bob, before('plan'), type('x'), run(splitBlock));
+  act(bob, select('x'), erase, heading);
+  act(bob, before('plan'), run(joinBackward), run(joinBackward));
+  team.sync([1, 0]);
+  expectAll('paragraph(ourplan)');
+});
+
 describe('undo', () => {
   it('leaves the words and the paragraphs that another person has put into the passage, and redo restores the rest', async () => {
     const { team, ann, bob, act, expectAll } = await page(wikiNode('paragraph'));

@@ -456,7 +456,8 @@ export function replaceAtom(rows: TextRows, row: TextRow, op: Replace): void {
 function changeReplaced(rows: TextRows, row: TextRow, remains: Remains, op: Replace): void {
   const { set, was = remains.marker } = op;
   if (!isMarker(set) || !isMarker(was)) return;
-  if (isRemade(was, set)) reopenBlock(rows, op.id, row);
+  // If the author saw words here, others have joined them to the block before, and that join holds.
+  if (op.before === undefined && isRemade(was, set)) reopenBlock(rows, op.id, row);
   const id = haveSameTypes(was.block, set.block) ? remains.heir?.id : op.id;
   const target = id === undefined ? undefined : rows.get(id);
   if (target && isMarker(target.parts[0])) replaceAtom(rows, target, { ...op, was });
