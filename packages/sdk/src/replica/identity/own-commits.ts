@@ -6,7 +6,7 @@
 import type { AppDefinition } from '../../model/index.js';
 import * as limits from '../../protocol/data/limits.js';
 import { copyCommit } from '../../protocol/data/copy-commit.js';
-import { realHistory } from '../../protocol/index.js';
+import { realHistory, updateKey } from '../../protocol/index.js';
 import type { CommitEntry, FormerPlace, Parts, PriorCommit, SpaceId } from '../../protocol/index.js';
 import {
   hashOfRows, isCoordination, isShownTable, mayReturn, wasCommitted,
@@ -109,7 +109,12 @@ export const ownIn = ({ ids, user }: Committer, entries: readonly CommitEntry[])
 export function ownCommits(state: Committer): CommitEntry[] {
   const all = [...state.recoverableCommits, ...ownIn(state, state.kept.entries())];
   // After the rows were dropped, a server may have sent some commits a second time.
-  return onceEach(all).map((entry) => placed(state, entry));
+  const commits = onceEach(all);
+  // A commit that new rows have skipped is kept under a guessed csn, which is never too high. A tab
+  // that takes over the disk may have the real commit as well, and an update must count only once.
+  const last = new Map(commits.map((entry) => [updateKey(entry.id), entry]));
+  return commits.filter((entry) => isLost(entry) || last.get(updateKey(entry.id)) === entry)
+    .map((entry) => placed(state, entry));
 }
 
 export const onceEach = (entries: readonly CommitEntry[]): CommitEntry[] =>

@@ -1,9 +1,11 @@
 /** A tab that was frozen takes over a disk to which other tabs have written meanwhile. */
 import { assert, describe, expect, test } from 'vitest';
+import { outcomeEffect } from '../../../model/index.js';
 import type { Outcome } from '../../../protocol/index.js';
 import { committed, OneSpace } from '../../../replica/testing/one-space.js';
+import { Primary } from '../../../replica/testing/primary.js';
 import { shelfApp } from '../../../replica/testing/shelf-app.js';
-import { fromDisk } from './bring-together.js';
+import { fromDisk, toDisk } from './bring-together.js';
 import { becomeFollower, toldApplied, toldKept } from './tab-side.js';
 
 const REFUSED: Outcome = { kind: 'rejected', code: 'shelf-full' };
@@ -46,4 +48,35 @@ describe('the receipt of a tab that gets all rows from the disk', () => {
     fromDisk(memory, disk);
     expect(receipt).toMatchObject({ stage: 'committed', outcome: { kind: 'applied' } });
   });
+});
+
+test('a restore reports a lost update although the disk and the tab both keep a later one', () => {
+  const primary = new Primary(shelfApp, 'h', {
+    user: () => 'ann',
+    overrule: ({ id }) => (id.seq === 2
+      ? { outcome: REFUSED, effects: [outcomeEffect(id, { csn: 2, outcome: REFUSED })] }
+      : undefined),
+  });
+  const tab = new OneSpace(shelfApp);
+  const disk = new OneSpace(shelfApp);
+  for (const one of [tab, disk]) {
+    one.mutate('put', ITEM);
+    one.mutate('put', { ...ITEM, id: 'y' });
+    one.write();
+  }
+  // The tab skips the first commit and receives the second. The disk skips both.
+  primary.receive(tab.space.tentative);
+  primary.commit(0);
+  tab.space.receiveBase(primary.base());
+  primary.commit(0);
+  tab.commit(...primary.entries.slice(1));
+  toDisk(tab.space, disk.space);
+  const { recoverableCommits } = disk.space.insides.state;
+  expect(recoverableCommits).toMatchObject([{ csn: 1, id: { seq: 2 } }]);
+  tab.space.insides.state.recoverableCommits = recoverableCommits;
+
+  primary.rollBack(0, 'restored');
+  tab.space.receiveBase(primary.base());
+  expect(tab.errors).toMatchObject([{ code: 'updates-rolled-back' }]);
+  expect(tab.errors[0]?.message).toContain('has lost 1 of your updates');
 });
