@@ -40,7 +40,8 @@ class Needed {
     const from = this.#neededFrom(found.at(-1) ?? 0);
     const there = new Set(found);
     const lost = this.synced.find((index) => index >= from && !there.has(index));
-    this.synced = found;
+    // Records that the group gave up before the crash stay needless, although they are still there.
+    this.synced = found.filter((index) => index >= from);
     this.written = [];
     this.trims = [];
     return lost;
