@@ -213,8 +213,12 @@ export class SegmentLog implements WriteAheadLog {
 
   /**
    * Writes a mark after the last good record. Half-written records may follow there, and after this
-   * mark they can no longer be taken for a part of the log. The records are reported only after a
-   * sync, because a killed process may have written some that never reached the disk.
+   * mark they can no longer be taken for a part of the log. The exception is a lost mark with the
+   * very same bytes. The whole links behind it can then return at a later start, as if their write
+   * had finished late, which does no harm because they continue the same log.
+   *
+   * The records are reported only after a sync, because a killed process may have written some that
+   * never reached the disk.
    */
   #resume(log: RecoveredLog): void {
     const { link, index, crc } = log.last;
