@@ -33,6 +33,34 @@ test('the files of two copies of a store that have used the same ids can both be
   expect(reader.space.query((tx) => tx.item.all().map(({ id }) => id))).toEqual(['1', '2', '3']);
 });
 
+describe('an own update that is not saved yet', () => {
+  const sentBy = ({ space }: OneSpace<typeof shelfApp>) =>
+    space.tentativeAfter(0, 100).updates.map(({ args }) => args);
+
+  test('is sent ahead of the imported updates whose author had seen it in a file', () => {
+    const laptop = new OneSpace(shelfApp);
+    const tablet = new OneSpace(shelfApp, 'tablet');
+    laptop.mutate('put', item('earlier'));
+    takeUnsynced(fileOf(laptop), tablet.space);
+    tablet.mutate('put', item('later'));
+
+    takeUnsynced(fileOf(tablet), laptop.space);
+
+    expect(sentBy(laptop)).toEqual([item('earlier'), item('later')]);
+  });
+
+  test('still waits for the disk if the imported file does not contain it', () => {
+    const laptop = new OneSpace(shelfApp);
+    const tablet = new OneSpace(shelfApp, 'tablet');
+    laptop.mutate('put', item('unsaved'));
+    tablet.mutate('put', item('unrelated'));
+
+    takeUnsynced(fileOf(tablet), laptop.space);
+
+    expect(sentBy(laptop)).toEqual([item('unrelated')]);
+  });
+});
+
 test('a carried update of a newer version of the app does not become an own one, where it would block all later ones', () => {
   const reader = new OneSpace(shelfApp);
   const toAdopt = [
