@@ -254,7 +254,9 @@ describe('replicas without a server', () => {
 
   it('pass on a commit that was the last thing to arrive from the server', () => {
     const world = new World();
-    const [ann, bob, cleo] = [world.member('ann'), world.member('bob'), world.member('cleo')];
+    const ann = world.member('ann');
+    const bob = world.member('bob');
+    const cleo = world.member('cleo');
     cleo.add(1);
     cleo.online();
     world.pass(5);
@@ -323,7 +325,8 @@ describe('replicas without a server', () => {
 
 it('a replica that cannot sign still gets commits from the server', () => {
   const world = new World();
-  const [ann, bob] = [world.member('ann'), world.member('bob')];
+  const ann = world.member('ann');
+  const bob = world.member('bob');
   ann.add(1);
   ann.online();
   world.pass(5);
