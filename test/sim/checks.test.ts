@@ -8,7 +8,7 @@ import { SessionChecker, Truth } from './checks/checkers.js';
 import { addCoverage, describeTally, emptyCoverage, type Tally } from './checks/coverage.js';
 import { Moments } from './checks/moments.js';
 import { OrderHistory } from './checks/order-history.js';
-import { countRequests, UndoChecks } from './checks/repeats.js';
+import { checkRetries, countRequests, UndoChecks } from './checks/repeats.js';
 import { ProfileDisk } from './clients/profile-disk.js';
 import { Random } from './world/random.js';
 import { Process, World } from './world/world.js';
@@ -95,6 +95,29 @@ describe('an update that is undone twice', () => {
   test('is excused if neither can have known of it', () => {
     const tally = check(true, true);
     expect([tally.examined, excusedIn(tally)]).toEqual([1, 1]);
+  });
+});
+
+describe('a retry whose commit has no arguments, because its author has lost the right', () => {
+  const retryOf = (conflict: string) => ({ needs: { retries: { ...idOf(conflict), at: 1 } } });
+
+  function checkAfterRetryOf(conflict: string, effects: Effect[]): void {
+    const truth = new Truth({ keptEntries: 10 });
+    commit(truth, 'a', retryOf(conflict));
+    commit(truth, 'b', { ...retryOf('old'), args: null }, { effects });
+    checkRetries(truth, newTally());
+  }
+
+  test('may repeat the outcome of an earlier retry of its conflict', () => {
+    expect(() => checkAfterRetryOf('old', [])).not.toThrow();
+  });
+
+  test('is refused if it runs after that retry', () => {
+    expect(() => checkAfterRetryOf('old', [ROW])).toThrow('has run after');
+  });
+
+  test('is refused if it changes nothing after the retry of another conflict', () => {
+    expect(() => checkAfterRetryOf('other', [])).toThrow('no other retry came first');
   });
 });
 

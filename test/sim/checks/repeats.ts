@@ -6,7 +6,7 @@
  * recognizes what it has committed. So a repetition is excused only if faults have hit both of
  * them between the first commit and the second one (docs/reference/failures.md).
  */
-import { updateKey, type CommitEntry } from '@oxbow/sdk/protocol';
+import { updateKey, type CommitEntry, type UpdateId } from '@oxbow/sdk/protocol';
 import { standInFor } from '../../../packages/server/src/space/ledger/unproved-ids.js';
 import { wishOf } from '../clients/wishes.js';
 import { userOf } from '../world/network.js';
@@ -86,12 +86,19 @@ export function checkRetries(truth: Truth, tally: Tally): void {
   const counted = new Set<CommitEntry>();
   for (const history of truth.histories) {
     const effective = new Map<string, CommitEntry>();
+    const wishByOrigin = new Map<string, string>();
     for (const entry of history.entries) {
       if (isAlreadyRetried(entry) && !isRepeatOf(history.entries, entry)) {
         throw new Violation(RETRIED_ONCE, `${updateKey(entry.id)} at csn ${entry.csn} is refused, although no other retry came first`);
       }
-      const request = requestOf(entry);
-      if (request === undefined || entry.outcome.kind === 'rejected') continue;
+      const { id, body, outcome } = entry;
+      if (body === undefined || outcome.kind === 'rejected') continue;
+      // Like `undoneBy`, this prefers the wish to an id. But the server withholds the arguments of
+      // an author who has lost the right, so such a repeat takes its wish from an earlier commit.
+      const origin = originOf(id, body);
+      const wish = body.args === null ? undefined : wishOf(body.args);
+      if (wish !== undefined) wishByOrigin.set(origin, `${body.name} ${String(wish)}`);
+      const request = wishByOrigin.get(origin) ?? origin;
       const first = effective.get(request);
       if (first === undefined || !isIdle(entry)) effective.set(request, entry);
       if (!isRetry(entry) && !(first && isRetry(first))) continue;
@@ -116,13 +123,9 @@ function excuseOfRetry(history: Truth, first: CommitEntry | undefined, entry: Co
 const isRetry = ({ body }: CommitEntry): boolean => body !== undefined && retriesAnother(body);
 const isIdle = (entry: CommitEntry): boolean => entry.parts === undefined && changesNothing(entry);
 
-/** The same text for a request and its retries. Like `undoneBy`, it prefers the wish to an id. */
-function requestOf({ id, body }: CommitEntry): string | undefined {
-  if (body === undefined) return undefined;
-  const { name, args, formerly = id, at, needs } = body;
-  const wish = args === null ? undefined : wishOf(args);
-  if (wish !== undefined) return `${name} ${String(wish)}`;
-  return `${updateKey(needs?.retries ?? formerly)} ${needs?.retries?.at ?? at}`;
+/** The same text for a request and the retries that name it. */
+function originOf(id: UpdateId, { name, formerly = id, at, needs }: NonNullable<CommitEntry['body']>): string {
+  return `${name} ${updateKey(needs?.retries ?? formerly)} ${needs?.retries?.at ?? at}`;
 }
 
 export class UndoChecks {
