@@ -164,6 +164,7 @@ function recordOf(
     outcome: { kind: 'rolled-back', was: outcome }, effects: [],
     obstacles: [], refused: [], undoes: needs?.undoes, retries: needs?.retries, firstId,
     ...(lost.length > 0 && { lost: highest(lost) }),
+    ...(context.seen && { seen: context.seen }),
   };
 }
 

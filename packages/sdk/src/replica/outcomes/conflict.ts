@@ -6,7 +6,9 @@
  */
 import { updateKey } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
-import type { Effect, Needs, UpdateId, Value, VersionVector } from '../../protocol/index.js';
+import type {
+  Context, Effect, Needs, UpdateId, Value, VersionVector,
+} from '../../protocol/index.js';
 import type { LogEntry } from '../log/log.js';
 import type { FinalOutcome } from '../log/receipt.js';
 
@@ -72,6 +74,8 @@ export interface ConflictRecord {
   readonly firstId?: UpdateId | undefined;
   /** The lost commits of other devices that came before this one. A retry names them. */
   readonly lost?: VersionVector | undefined;
+  /** The pending updates that the author of a lost commit had seen. A retry names them too. */
+  readonly seen?: Context['seen'];
   /** Set if the update has taken effect, but not as people were shown. See `Conflict.changed`. */
   readonly changed?: 'result' | 'order' | 'undo' | undefined;
   /**

@@ -47,7 +47,7 @@ import type { SpaceInsides } from './space-insides.js';
 import { checkedEntry, mustHaveRoom, noteFailedRow, noteNeeds, type Call } from './writing.js';
 
 /** Set if this call of a mutation undoes or repeats an update. */
-interface Again extends Pick<Call, 'formerly' | 'lostAt' | 'lostIn' | 'follows' | 'retries'> {
+interface Again extends Omit<Call, 'name' | 'args' | 'now'> {
   readonly undoes?: Undone | undefined;
 }
 
@@ -339,7 +339,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     const retries = { ...requestOf(record), ...(!isSame && { argsHash: hashOfRow({ again }) }) };
     const receipt = this.mutate(name, again, at, {
       formerly, lostAt: record.at, lostIn: record.changed ? undefined : 'lost',
-      follows: record.lost,
+      follows: record.lost, seen: record.seen,
       undoes: undoes && undoneAgain(this.#state, this.#present(undoes)),
       retries: undoes ? undefined : retries,
     });

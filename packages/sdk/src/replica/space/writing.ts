@@ -35,13 +35,15 @@ export interface Call {
   readonly lostIn?: string | undefined;
   /** The commits of other devices that were lost along with it. See `Context.lost`. */
   readonly follows?: Update['context']['lost'];
+  /** The pending updates that its author had seen, which may still come. See `Context.seen`. */
+  readonly seen?: Update['context']['seen'];
   readonly retries?: Needs['retries'];
 }
 
 /** Creates the next update. Errors: those of `SpaceReplica.mutate`. */
 export function checkedEntry<A extends AppDefinition>(
   state: SpaceState<A>,
-  { name, args, now, formerly, lostAt = 0, lostIn = '', follows, retries }: Call,
+  { name, args, now, formerly, lostAt = 0, lostIn = '', follows, seen, retries }: Call,
 ): LogEntry {
   const { runner } = state;
   runner.mustBeIdle('mutate');
@@ -66,6 +68,10 @@ export function checkedEntry<A extends AppDefinition>(
     if (aheadMs > 0) update = { ...update, at, context: { ...update.context, aheadMs } };
   }
   if (follows) update = { ...update, context: { ...update.context, lost: follows } };
+  if (seen) {
+    const all = [...update.context.seen ?? [], ...seen].slice(0, limits.awaitedMax);
+    update = { ...update, context: { ...update.context, seen: all } };
+  }
   if (retries) update = { ...update, needs: { policy: 'reject', seqs: {}, retries } };
   if (runner.app.version > 1) update = { ...update, app: runner.app.version };
   if (copiedUnits() > SURELY_FITS) mustFit(update);
