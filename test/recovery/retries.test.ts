@@ -33,3 +33,33 @@ test('a latecomer does not overwrite a retried correction whose author had seen 
   expect(await mistake.until('committed')).toMatchObject({ code: 'too-late' });
   expect(await valueIn(hers, 'valve')).toBe(34);
 });
+
+test('a retry with other arguments is left to its author if a file has brought its original back long ago', async () => {
+  const stage = await Stage.start(app, { server: { limits: { keptEntriesMax: 4 } } });
+  const backup = await stage.backUp();
+  await stage.stop();
+  // The file is written before the first sync, so its update returns under its first ID.
+  const ann = await stage.device('ann');
+  const hers = await ann.open('site');
+  const original = hers.mutate.add(1);
+  await original.until('saved');
+  const file = await ann.exportUnsynced();
+  await stage.restart();
+  await original.until('committed');
+  await stage.restore(backup);
+  await expect.poll(() => hers.conflicts.length, PATIENT).toBe(1);
+  ann.goOffline();
+  const retry = hers.conflicts.find((conflict) => conflict.name === 'add')?.retry(2);
+
+  const his = await (await stage.device('bob')).open('site');
+  await (await stage.device('ann')).importUnsynced(file);
+  await expect.poll(() => valueIn(his, 'sum'), PATIENT).toBe(1);
+  for (let value = 0; value < 40; value++) await his.mutate.set({ id: 'tank', value }).until('committed');
+  await stage.restart();
+  ann.goOnline();
+
+  expect(await retry?.until('committed')).toMatchObject({ code: 'maybe-applied' });
+  expect(await valueIn(hers, 'sum')).toBe(1);
+  expect(await hers.conflicts[0]?.retry().until('committed')).toEqual({ kind: 'applied' });
+  expect(await valueIn(hers, 'sum')).toBe(3);
+});

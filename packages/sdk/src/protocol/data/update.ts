@@ -70,7 +70,10 @@ export interface Context {
    * recovery. Few of them come again, so nobody waits for them. Commits leave it out.
    */
   readonly lost?: VersionVector | undefined;
-  /** True if the sender cannot know whether `formerly` has a commit. Commits leave it out. */
+  /**
+   * True if the sender cannot know whether `formerly` has a commit. In an update without
+   * `formerly`, it says that about the update in `needs.retries`. Commits leave it out.
+   */
   readonly isUnsure?: boolean | undefined;
   /**
    * True if a server whose app is too old for the update should reject it instead of letting it

@@ -340,6 +340,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     const receipt = this.mutate(name, again, at, {
       formerly, lostAt: record.at, lostIn: record.changed ? undefined : 'lost',
       follows: record.lost, seen: record.seen,
+      replacesLost: record.firstId && !record.retries && !record.changed,
       undoes: undoes && undoneAgain(this.#state, this.#present(undoes)),
       retries: undoes ? undefined : retries,
     });

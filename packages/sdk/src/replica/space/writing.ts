@@ -37,13 +37,15 @@ export interface Call {
   readonly follows?: Update['context']['lost'];
   /** The pending updates that its author had seen, which may still come. See `Context.seen`. */
   readonly seen?: Update['context']['seen'];
+  /** True if it retries a lost update, with any arguments. That update may return meanwhile. */
+  readonly replacesLost?: boolean | undefined;
   readonly retries?: Needs['retries'];
 }
 
 /** Creates the next update. Errors: those of `SpaceReplica.mutate`. */
 export function checkedEntry<A extends AppDefinition>(
   state: SpaceState<A>,
-  { name, args, now, formerly, lostAt = 0, lostIn = '', follows, seen, retries }: Call,
+  { name, args, now, formerly, lostAt = 0, lostIn = '', follows, seen, replacesLost, retries }: Call,
 ): LogEntry {
   const { runner } = state;
   runner.mustBeIdle('mutate');
@@ -67,6 +69,7 @@ export function checkedEntry<A extends AppDefinition>(
     const aheadMs = at - update.at;
     if (aheadMs > 0) update = { ...update, at, context: { ...update.context, aheadMs } };
   }
+  if (replacesLost) update = { ...update, context: { ...update.context, isUnsure: true } };
   if (follows) update = { ...update, context: { ...update.context, lost: follows } };
   if (seen) {
     const all = [...update.context.seen ?? [], ...seen].slice(0, limits.awaitedMax);

@@ -59,7 +59,8 @@ export class Repeats {
     const isUnsure = this.#mayBeRepeat(update, user) || (twin && this.#mayBeRepeat(twin, user));
     if (isUnsure) return UNSURE;
     const isReplaced = this.#isReplaced(update, user) || (twin && this.#isReplaced(twin, user));
-    return isReplaced || this.#hasOriginalRun(update, user) ? RIVALLED : NONE;
+    if (isReplaced || this.#hasOriginalRun(update, user)) return RIVALLED;
+    return this.#mayOriginalHaveRun(update, user) ? UNSURE : NONE;
   }
 
   /** True if the update that had this id first is committed. `at` is its time, if that is known. */
@@ -140,6 +141,13 @@ export class Repeats {
     const twin = twinOf(original);
     const outcome = this.#outcomeOf(original, user) ?? (twin && this.#outcomeOf(twin, user));
     return outcome !== undefined && outcome.kind !== 'rejected';
+  }
+
+  /** A retry with other arguments has no `formerly`, but its lost original may be back as well. */
+  #mayOriginalHaveRun(retry: Update, user: string | null): boolean {
+    if (retry.formerly !== undefined || retry.context.isUnsure !== true) return false;
+    const original = replacedBy(retry);
+    return original !== undefined && this.#mayBeRepeat(original, user);
   }
 
   #mayBeRepeat(update: Update, user: string | null): boolean {
