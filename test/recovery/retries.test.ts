@@ -1,5 +1,6 @@
 /** What the retry of a lost update must know about the history that a plain restore has dropped. */
 import { expect, test } from 'vitest';
+import { awaitedMax } from '../../packages/sdk/src/protocol/data/limits.js';
 import { PATIENT, Stage } from '../stage/stage.js';
 import { app, valueIn } from './warehouse.js';
 
@@ -63,3 +64,24 @@ test('a retry with other arguments is left to its author if a file has brought i
   expect(await hers.conflicts[0]?.retry().until('committed')).toEqual({ kind: 'applied' });
   expect(await valueIn(hers, 'sum')).toBe(3);
 });
+
+test('authors are warned if their lost or pending work follows more devices than it can name', async () => {
+  const { stage, ann, hers, his, backup } = await start();
+  const bystander = await (await stage.device('cid')).open('site');
+  for (let value = 0; value <= awaitedMax; value++) {
+    const device = await stage.device(`guest-${value}`);
+    await (await device.open('site')).mutate.set({ id: 'valve', value }).until('committed');
+    await device.close();
+  }
+  await his.mutate.set({ id: 'valve', value: -1 }).until('committed');
+  for (const space of [hers, bystander]) await expect.poll(() => valueIn(space, 'valve'), PATIENT).toBe(-1);
+  ann.goOffline();
+  hers.mutate.set({ id: 'valve', value: -2 });
+
+  await stage.restore(backup);
+  ann.goOnline();
+
+  for (const space of [his, bystander]) await expect.poll(() => valueIn(space, 'valve'), PATIENT).toBe(-2);
+  const warned = stage.reports.filter(({ error }) => error.code === 'updates-rolled-back');
+  expect(warned.map(({ user }) => user).sort()).toEqual(['ann', 'bob']);
+}, 120_000);

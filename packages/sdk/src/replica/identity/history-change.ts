@@ -4,7 +4,6 @@
  * they stand here. See docs/internals/identity.md.
  */
 import { OUTCOME_TABLE } from '../../model/index.js';
-import * as limits from '../../protocol/data/limits.js';
 import {
   byReplica, highest, isRecoveringHistory, ledgerLineOf, realHistory, updateKey,
 } from '../../protocol/index.js';
@@ -25,8 +24,8 @@ import {
 } from './own-commits.js';
 import { dated } from './reissue.js';
 import {
-  forgottenError, inDoubt, isOwnCommit, isThereAfter, rolledBack, unverifiedError,
-  type ComparedIds, type LostUpTo, type RolledBack,
+  boundedLost, forgottenError, inDoubt, isFull, isOwnCommit, isThereAfter, rolledBack,
+  tooManyLostError, unverifiedError, type ComparedIds, type LostUpTo, type RolledBack,
 } from './rolled-back.js';
 
 /** The part of `SpaceState` that another history affects. */
@@ -78,9 +77,7 @@ export class HistoryChange {
       const update = dated(entry.update, state);
       let { context } = update;
       const allLost = [...lost, ...imported, ...byReplica(context.lost ?? {})];
-      if (allLost.length > 0) {
-        context = { ...context, lost: highest(allLost.slice(0, limits.awaitedMax)) };
-      }
+      if (allLost.length > 0) context = { ...context, lost: boundedLost(allLost) };
       if (!entry.own) imported.set(entry.firstId.replica, entry.firstId.seq);
       if (isRecoveringHistory(next) && context.was === undefined) {
         const us = timeUsAfter(state);
@@ -190,7 +187,7 @@ export class HistoryChange {
    * conflicts, so that the user can repeat them.
    */
   #rollBack({ records, forgotten, mayLackMore, isGone, isKept }: RolledBack, before: Ledger): void {
-    const { undos, isLeaderTab, csn, deletedCsn } = this.#state;
+    const { undos, isLeaderTab, csn, deletedCsn, layers: { log } } = this.#state;
     undos.rollBack(isGone);
     // A newer backup, or the end of a split, may bring back what an earlier history had lost. But a
     // number that was in use while the update was listed belongs to the update of a copy.
@@ -207,6 +204,8 @@ export class HistoryChange {
     // know less.
     if (!isLeaderTab) return;
     if (forgotten > 0 || mayLackMore) this.#owner.report(forgottenError(forgotten));
+    const toSend = [...records, ...log.entries.map(({ update }) => update.context)];
+    if (toSend.some(({ lost }) => isFull(lost))) this.#owner.report(tooManyLostError());
   }
 
   /**

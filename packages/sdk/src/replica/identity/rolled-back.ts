@@ -8,7 +8,7 @@
 import { keyText, OUTCOME_TABLE, outcomeIn, type Tables } from '../../model/index.js';
 import { awaitedMax } from '../../protocol/data/limits.js';
 import { byReplica, highest, OxbowError, updateKey } from '../../protocol/index.js';
-import type { CommitEntry, ReplicaId, UpdateId } from '../../protocol/index.js';
+import type { CommitEntry, ReplicaId, UpdateId, VersionVector } from '../../protocol/index.js';
 import type { ConflictRecord } from '../outcomes/conflict.js';
 import type { Ledger } from '../log/ledger.js';
 
@@ -157,16 +157,27 @@ function recordOf(
 ): ConflictRecord | undefined {
   if (body === undefined || outcome.kind === 'rejected') return undefined;
   const { name, version, args, at: askedAt, needs, formerly: firstId = id, context } = body;
-  const lost = [...lostUpTo?.(csn) ?? [], ...byReplica(context.lost ?? {})].slice(0, awaitedMax);
+  const lost = [...lostUpTo?.(csn) ?? [], ...byReplica(context.lost ?? {})];
   return {
     id, csn: 0, at, name, version, args, askedAt,
     attempt: effects.filter(({ table }) => table[0] !== '.'),
     outcome: { kind: 'rolled-back', was: outcome }, effects: [],
     obstacles: [], refused: [], undoes: needs?.undoes, retries: needs?.retries, firstId,
-    ...(lost.length > 0 && { lost: highest(lost) }),
+    ...(lost.length > 0 && { lost: boundedLost(lost) }),
     ...(context.seen && { seen: context.seen }),
   };
 }
+
+/** What fits into `Context.lost`. A list that was cut is full, which `isFull` detects. */
+export const boundedLost = (all: readonly (readonly [ReplicaId, number])[]): VersionVector =>
+  highest(byReplica(highest(all)).slice(0, awaitedMax));
+
+export const isFull = (lost: VersionVector = {}): boolean => byReplica(lost).length >= awaitedMax;
+
+export const tooManyLostError = (): OxbowError => new OxbowError(
+  'updates-rolled-back',
+  'A restored server has lost the updates of so many devices that some may overwrite yours without a conflict. Check your data.',
+);
 
 /** A `count` of 0 means that no further update is known to be lost, but some may be. */
 export const forgottenError = (count: number): OxbowError => new OxbowError(
