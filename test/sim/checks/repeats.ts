@@ -30,7 +30,8 @@ export function countRequests(truth: Truth, tally: Tally): void {
  */
 export function isRepeatOf(earlier: readonly CommitEntry[], entry: CommitEntry): boolean {
   return isIdle(entry) && earlier.some((first) => first.csn < entry.csn
-    && first.user === entry.user && (repeats(first, entry) || isRefusedFor(first, entry) || isDisplacedBy(first, entry)));
+    && first.user === entry.user && (repeats(first, entry) || isRefusedFor(first, entry) || isDisplacedBy(first, entry)
+      || isRedoOfRepeat(earlier, first, entry)));
 }
 
 const repeats = (first: CommitEntry, again: CommitEntry): boolean =>
@@ -46,6 +47,14 @@ function isRefusedFor(retry: CommitEntry, again: CommitEntry): boolean {
   const { undoes, retries } = again.body?.needs ?? {};
   if (undoes !== undefined) return isIdle(retry) && updateKey(undoes) === updateKey(retry.id);
   return isSameRequest(retry, again) && (retried.argsHash === 0 || retried.argsHash !== retries?.argsHash);
+}
+
+/** True if `redo` takes back an undo that has only repeated an earlier undo of the same update. */
+function isRedoOfRepeat(earlier: readonly CommitEntry[], undo: CommitEntry, redo: CommitEntry): boolean {
+  const undone = redo.body?.needs?.undoes;
+  if (!isAlreadyRetried(redo) || undone === undefined || updateKey(undone) !== updateKey(undo.id)) return false;
+  return isIdle(undo) && earlier.some((first) =>
+    first.csn < undo.csn && repeats(first, undo) && firstIdOf(first) !== firstIdOf(undo));
 }
 
 /** True if `first` has taken effect, and one of the two is a retry that replaces the other. */
