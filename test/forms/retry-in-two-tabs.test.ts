@@ -25,7 +25,11 @@ const app = defineApp({
       apply: (tx, count) => tx.shelf.update('nails', { count: countIn(tx) - count }),
       inverse: (count) => ({ name: 'putBack', args: count }),
     }),
-    putBack: mutation({ args: z.int(), apply: (tx, count) => tx.shelf.update('nails', { count: countIn(tx) + count }) }),
+    putBack: mutation({
+      args: z.int(),
+      apply: (tx, count) => tx.shelf.update('nails', { count: countIn(tx) + count }),
+      inverse: (count) => ({ name: 'take', args: count }),
+    }),
     takeSome: mutation({
       args: z.int(),
       check: (tx, count) => countIn(tx) >= count,
@@ -206,4 +210,15 @@ describe.each(['rejected', 'rolled-back'])('a %s conflict', (kind) => {
     expect(await left()).toBe(10);
     expect(outcomes).toEqual([APPLIED, ALREADY_RETRIED]);
   });
+});
+
+test('an update that two tabs each undo and redo at once stands once', async () => {
+  const { tabs, fill, left } = await start();
+  await fill(10);
+  const taken = tabs[0].mutate.take(3);
+  await taken.until('committed');
+  await expect.poll(() => tabs[1].receipt(taken.id)?.stage, PATIENT).toBe('committed');
+  const undos = tabs.map((tab) => (tab.receipt(taken.id) ?? expect.unreachable()).undo());
+  expect(await outcomesOf(undos.map((undo) => undo.undo()))).toEqual([APPLIED, ALREADY_RETRIED]);
+  await expect.poll(left, PATIENT).toBe(7);
 });

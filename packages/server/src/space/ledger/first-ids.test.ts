@@ -184,3 +184,31 @@ describe('an undo whose commit is gone', () => {
     expect(send(server, 'c', [{ ...undoOf(5), context }])).toEqual([APPLIED, true]);
   }, 120_000);
 });
+
+describe.each([
+  ['at once', (server: TestServer) => server],
+  ['after a restart', (server: TestServer) => server.restarted()],
+  ['once the undos are gone', muchLater],
+])('a redo %s', (_when, later) => {
+  const undoOf = (replica: string): Partial<Update> =>
+    ({ needs: { policy: 'reject', seqs: {}, undoes: { replica: replicaOf(replica), seq: 1 } } });
+
+  function afterUndoInTabAnd(first: Partial<Update>): TestServer {
+    const server = newServer();
+    send(server, 'laptop');
+    send(server, 'first', [{ ...undoOf('laptop'), ...first }]);
+    expect(send(server, 'tab', [undoOf('laptop')])).toEqual([APPLIED, false]);
+    return later(server);
+  }
+
+  test('runs only for the undo that has taken effect', () => {
+    const server = afterUndoInTabAnd({});
+    expect(send(server, 'a', [undoOf('tab')])).toEqual([{ kind: 'rejected', code: 'already-retried' }, false]);
+    expect(send(server, 'b', [undoOf('first')])).toEqual([APPLIED, true]);
+  });
+
+  test('runs if its undo has taken effect under another id', () => {
+    const server = afterUndoInTabAnd({ formerly: { replica: replicaOf('tab'), seq: 1 } });
+    expect(send(server, 'a', [undoOf('tab')])).toEqual([APPLIED, true]);
+  });
+});

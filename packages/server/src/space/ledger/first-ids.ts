@@ -19,8 +19,10 @@ import type {
   CommitEntry, Effect, KeyText, Outcome, ReplicaId, Row, Update, UpdateId,
 } from '@oxbow/sdk/protocol';
 import {
-  identitiesOf, replacementOf, UNDO_PREFIX, verdictsOf, type Identity, type Verdict,
+  identitiesOf, isEmpty, nothingToUndo, replacementOf, UNDO_PREFIX, verdictsOf,
+  type Identity, type Verdict,
 } from './follow-ups.js';
+import { standInFor } from './unproved-ids.js';
 
 /** Beyond either limit, an update that may be a repeat is rejected with `maybe-applied`. */
 export const FIRST_IDS_MAX = 10_000;
@@ -71,7 +73,7 @@ export class FirstIds {
   outcomeOf(update: Update, user: string | null): Outcome | undefined {
     const { id, formerly: first = id, at, name, needs } = update;
     for (const identity of [{ first, at, name }, ...identitiesOf(needs)]) {
-      const outcome = this.#storedOutcome(identity, user);
+      const outcome = this.#recordOf(identity, user)?.outcome;
       if (outcome !== undefined) return outcome;
     }
     return undefined;
@@ -79,14 +81,17 @@ export class FirstIds {
 
   /** Like `Reissued.hasFollowUp`, for one that was committed long ago. */
   hasFollowUp(identity: Identity, user: string | null): boolean {
-    return this.#storedOutcome(identity, user) !== undefined;
+    return this.#recordOf(identity, user) !== undefined;
   }
 
-  #storedOutcome(identity: Identity, user: string | null): Outcome | undefined {
+  /** What the row of this request says, whether it is written or not. */
+  #recordOf(identity: Identity, user: string | null): ReturnType<typeof outcomeIn> {
     const { replica } = identity.first;
     // Older versions wrote rows without `first`, and only for replicas with peers.
     if (!this.#replicas.has(replica) && !isOfKey(replica)) return undefined;
-    return outcomeIn(this.#tables, rowIdOf(identity, user))?.outcome;
+    const row: Tables['row'] = (table, key) =>
+      this.#unwritten.get(key) ?? this.#tables.row(table, key);
+    return outcomeIn({ row }, rowIdOf(identity, user));
   }
 
   /** True if the update may be one of those whose rows were deleted, or replaced by one. */
@@ -112,6 +117,19 @@ export class FirstIds {
   /** Call this for each commit. It does no harm to pass one again. */
   note(entry: CommitEntry): void {
     for (const verdict of rowsFor(entry)) this.#remember(verdict, entry);
+    // Its author may have redone the update before learning that the undo has changed nothing.
+    if (this.#repeatsAnotherUndo(entry)) this.#remember(nothingToUndo(entry.id), entry);
+  }
+
+  /** A second copy of the same undo doesn't count, because its author can still take it back. */
+  #repeatsAnotherUndo(entry: CommitEntry): boolean {
+    const { id, csn, user, outcome, body } = entry;
+    if (body?.needs?.undoes === undefined || body.formerly !== undefined) return false;
+    if (outcome.kind === 'rejected' || !isEmpty(entry)) return false;
+    const isEarlier = (identity: Identity): boolean =>
+      (this.#recordOf(identity, user)?.csn ?? csn) < csn;
+    const copies = [id, standInFor(id)].map((first) => ({ first, at: body.at, name: body.name }));
+    return identitiesOf(body.needs).some(isEarlier) && !copies.some(isEarlier);
   }
 
   #remember({ identity, outcome }: Verdict, { id, csn, user, body }: CommitEntry): void {

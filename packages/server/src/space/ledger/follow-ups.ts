@@ -52,7 +52,8 @@ export function replacedBy(update: Update): Update | undefined {
 }
 
 /** What a commit decides for later follow-ups. After a rejected one, the user may try again. */
-export function verdictsOf({ id, body, outcome, effects, parts }: CommitEntry): Verdict[] {
+export function verdictsOf(entry: CommitEntry): Verdict[] {
+  const { id, body, outcome } = entry;
   const [same, anyRetry] = identitiesOf(body?.needs);
   if (same === undefined || outcome.kind === 'rejected') return [];
   const verdicts: Verdict[] = [{ identity: same, outcome }];
@@ -60,10 +61,16 @@ export function verdictsOf({ id, body, outcome, effects, parts }: CommitEntry): 
   // A retry with other arguments must not hear that they were applied.
   verdicts.push({ identity: anyRetry, outcome: ALREADY_RETRIED });
   // Its author may have undone a retry before learning that it only repeats another one.
-  const isEmpty = parts === undefined && effects.every(({ table }) => table === TRANSACTED_TABLE);
-  if (isEmpty) verdicts.push({ identity: undoOf(id), outcome: ALREADY_RETRIED });
+  if (isEmpty(entry)) verdicts.push(nothingToUndo(id));
   return verdicts;
 }
+
+export const isEmpty = ({ parts, effects }: CommitEntry): boolean =>
+  parts === undefined && effects.every(({ table }) => table === TRANSACTED_TABLE);
+
+/** Refuses the undo of a follow-up that has only repeated the outcome of another one. */
+export const nothingToUndo = (id: UpdateId): Verdict =>
+  ({ identity: undoOf(id), outcome: ALREADY_RETRIED });
 
 /** Two undos of one update may differ in their time and their mutation, so neither counts. */
 const undoOf = (undone: UpdateId): Identity => identityUnder(UNDO_PREFIX, undone, 0);
