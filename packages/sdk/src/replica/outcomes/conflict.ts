@@ -172,3 +172,14 @@ export function requestOf(record: ConflictRecord): NonNullable<Needs['retries']>
     : changed ?? (outcome.kind === 'merged' || outcome.kind === 'alternative');
   return hasRun ? { ...id, at, hasRun: true } : retries ?? { ...firstId, at };
 }
+
+/** What the retry of a lost update says about the lost history, in addition to the `present`. */
+export function contextOfRetry(record: ConflictRecord, present: Context): Partial<Context> {
+  const { lost, seen, firstId, retries, changed } = record;
+  return {
+    ...(lost && { lost }),
+    ...(seen && { seen: [...present.seen ?? [], ...seen].slice(0, limits.awaitedMax) }),
+    // The update may return before the retry arrives, even if the retry has other arguments.
+    ...(firstId && !retries && !changed && { isUnsure: true }),
+  };
+}

@@ -24,7 +24,7 @@ import type {
 import { allBuiltOn, type Undone } from './built-on.js';
 import { PromisedPages, sortArrived } from './base-snapshot.js';
 import type { IdentityLoss, SpaceHead, SpaceOwner } from '../disk/changes.js';
-import { requestOf, type ConflictRecord } from '../outcomes/conflict.js';
+import { contextOfRetry, requestOf, type ConflictRecord } from '../outcomes/conflict.js';
 import { newListeners } from '../primitives/listeners.js';
 import { lastCommitsOf } from './last-commits.js';
 import { LiveQueries, type LiveQuery, type View } from './live.js';
@@ -47,7 +47,7 @@ import type { SpaceInsides } from './space-insides.js';
 import { checkedEntry, mustHaveRoom, noteFailedRow, noteNeeds, type Call } from './writing.js';
 
 /** Set if this call of a mutation undoes or repeats an update. */
-interface Again extends Omit<Call, 'name' | 'args' | 'now'> {
+interface Again extends Pick<Call, 'formerly' | 'lostAt' | 'lostIn' | 'follows' | 'retries'> {
   readonly undoes?: Undone | undefined;
 }
 
@@ -339,8 +339,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     const retries = { ...requestOf(record), ...(!isSame && { argsHash: hashOfRow({ again }) }) };
     const receipt = this.mutate(name, again, at, {
       formerly, lostAt: record.at, lostIn: record.changed ? undefined : 'lost',
-      follows: record.lost, seen: record.seen,
-      replacesLost: record.firstId && !record.retries && !record.changed,
+      follows: contextOfRetry(record, this.#state.context),
       undoes: undoes && undoneAgain(this.#state, this.#present(undoes)),
       retries: undoes ? undefined : retries,
     });

@@ -33,19 +33,15 @@ export interface Call {
   readonly lostAt?: number | undefined;
   /** Stands for the history of that commit. The server only needs to see that it is not its own. */
   readonly lostIn?: string | undefined;
-  /** The commits of other devices that were lost along with it. See `Context.lost`. */
-  readonly follows?: Update['context']['lost'];
-  /** The pending updates that its author had seen, which may still come. See `Context.seen`. */
-  readonly seen?: Update['context']['seen'];
-  /** True if it retries a lost update, with any arguments. That update may return meanwhile. */
-  readonly replacesLost?: boolean | undefined;
+  /** What a retry adds to its context. See `contextOfRetry`. */
+  readonly follows?: Partial<Update['context']>;
   readonly retries?: Needs['retries'];
 }
 
 /** Creates the next update. Errors: those of `SpaceReplica.mutate`. */
 export function checkedEntry<A extends AppDefinition>(
   state: SpaceState<A>,
-  { name, args, now, formerly, lostAt = 0, lostIn = '', follows, seen, replacesLost, retries }: Call,
+  { name, args, now, formerly, lostAt = 0, lostIn = '', follows, retries }: Call,
 ): LogEntry {
   const { runner } = state;
   runner.mustBeIdle('mutate');
@@ -69,12 +65,7 @@ export function checkedEntry<A extends AppDefinition>(
     const aheadMs = at - update.at;
     if (aheadMs > 0) update = { ...update, at, context: { ...update.context, aheadMs } };
   }
-  if (replacesLost) update = { ...update, context: { ...update.context, isUnsure: true } };
-  if (follows) update = { ...update, context: { ...update.context, lost: follows } };
-  if (seen) {
-    const all = [...update.context.seen ?? [], ...seen].slice(0, limits.awaitedMax);
-    update = { ...update, context: { ...update.context, seen: all } };
-  }
+  if (follows) update = { ...update, context: { ...update.context, ...follows } };
   if (retries) update = { ...update, needs: { policy: 'reject', seqs: {}, retries } };
   if (runner.app.version > 1) update = { ...update, app: runner.app.version };
   if (copiedUnits() > SURELY_FITS) mustFit(update);
