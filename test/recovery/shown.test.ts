@@ -1,8 +1,9 @@
 /** What the authors of lost and late work are told, and what happens to jobs in a recovery. */
 import { work } from '@oxbow/sdk/backend';
-import { expect, onTestFinished, test } from 'vitest';
+import type { Replica, Space } from '@oxbow/sdk/node';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { PATIENT, Stage } from '../stage/stage.js';
-import { app, callOverHttp, valueIn } from './warehouse.js';
+import { app, callOverHttp, valueIn, type App } from './warehouse.js';
 
 async function start(recoveryWaitMs = 3_600_000) {
   const stage = await Stage.start(app, { server: { calls: true, limits: { recoveryWaitMs } } });
@@ -58,48 +59,55 @@ test('the first commit of another open space is compared like any other', async 
   expect(stage.reports.map(({ error }) => error.code)).not.toContain('recovery-unverified');
 });
 
-test('an author is told if a file has brought a lost update back after a plain restore', async () => {
-  const { stage, ann, hers, his, backup } = await start();
-  ann.goOffline();
-  const receipt = hers.mutate.add(1);
-  await receipt.until('saved');
-  const file = await ann.exportUnsynced();
-  ann.goOnline();
-  await receipt.until('committed');
-  ann.goOffline();
+describe('an author is told if a file has brought a lost update back', () => {
+  /** Exports an update while it is pending, and lets it commit after `connect`. */
+  async function exportThenCommit(ann: Replica<App>, connect: () => unknown): Promise<Uint8Array> {
+    const receipt = (await ann.open('site')).mutate.add(1);
+    await receipt.until('saved');
+    const file = await ann.exportUnsynced();
+    await connect();
+    await receipt.until('committed');
+    ann.goOffline();
+    return file;
+  }
 
-  await stage.restore(backup);
-  await his.mutate.add(5).until('committed');
-  await (await stage.device('ann')).importUnsynced(file);
-  await expect.poll(() => valueIn(his, 'sum'), PATIENT).toBe(6);
-  ann.goOnline();
-  expect([await valueIn(hers, 'sum'), hers.conflicts]).toEqual([6, []]);
-  expect(stage.reports.map(({ error }) => error.code)).toContain('recovery-unverified');
-});
+  /** Another device of Ann imports the file after Bob has changed the same row. */
+  async function importAfterNewWork(stage: Stage<App>, his: Space<App>, file: Uint8Array): Promise<void> {
+    await his.mutate.add(5).until('committed');
+    await (await stage.device('ann')).importUnsynced(file);
+    await expect.poll(() => valueIn(his, 'sum'), PATIENT).toBe(6);
+  }
 
-test('an author is told if a file has brought a lost update back under its old ID', async () => {
-  const stage = await Stage.start(app);
-  const backup = await stage.backUp();
-  await stage.stop();
-  // The file is written before the first sync, so it names no history that could be outdated.
-  const ann = await stage.device('ann');
-  const hers = await ann.open('site');
-  const receipt = hers.mutate.add(1);
-  await receipt.until('saved');
-  const file = await ann.exportUnsynced();
-  await stage.restart();
-  await receipt.until('committed');
-  ann.goOffline();
-  await stage.restore(backup);
-  const his = await (await stage.device('bob')).open('site');
-  await his.mutate.add(5).until('committed');
-  await (await stage.device('ann')).importUnsynced(file);
-  await expect.poll(() => valueIn(his, 'sum'), PATIENT).toBe(6);
+  test('after a plain restore', async () => {
+    const { stage, ann, hers, his, backup } = await start();
+    ann.goOffline();
+    const file = await exportThenCommit(ann, () => ann.goOnline());
+    await stage.restore(backup);
+    await importAfterNewWork(stage, his, file);
 
-  ann.goOnline();
+    ann.goOnline();
 
-  await expect.poll(() => valueIn(hers, 'sum'), PATIENT).toBe(6);
-  expect(stage.reports.map(({ error }) => error.code)).toContain('recovery-unverified');
+    expect([await valueIn(hers, 'sum'), hers.conflicts]).toEqual([6, []]);
+    expect(stage.reports.map(({ error }) => error.code)).toContain('recovery-unverified');
+  });
+
+  test('under its old ID', async () => {
+    const stage = await Stage.start(app);
+    const backup = await stage.backUp();
+    await stage.stop();
+    // The file is written before the first sync, so it names no history that could be outdated.
+    const ann = await stage.device('ann');
+    const hers = await ann.open('site');
+    const file = await exportThenCommit(ann, () => stage.restart());
+    await stage.restore(backup);
+    const his = await (await stage.device('bob')).open('site');
+    await importAfterNewWork(stage, his, file);
+
+    ann.goOnline();
+
+    await expect.poll(() => valueIn(hers, 'sum'), PATIENT).toBe(6);
+    expect(stage.reports.map(({ error }) => error.code)).toContain('recovery-unverified');
+  });
 });
 
 test('a receipt from before a recovery can be undone, even if its update had a new id already', async () => {
