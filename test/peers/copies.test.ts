@@ -1,11 +1,26 @@
 /** A copy of a device reaches the server first, with the numbers of updates that others saw. */
 import { assert, describe, expect, it } from 'vitest';
 import { takeUnsynced, unsyncedIn } from '../../packages/sdk/src/features/export/rescued-space.js';
+import { defineApp, mutation, table, unchecked, type AppDefinition } from '../../packages/sdk/src/model/index.js';
 import { spaceOf } from '../../packages/server/src/group/testing/test-server.js';
 import { World, type Member } from './world.js';
 
-function scene() {
-  const world = new World();
+const shop = defineApp({
+  name: 'test', version: 1,
+  tables: { order: table<{ id: string }>()({ key: 'id' }), payment: table<{ id: string }>()({ key: 'id' }) },
+  mutations: {
+    order: mutation({
+      args: unchecked<string>(), check: (tx, id) => !tx.order.has(id), apply: (tx, id) => tx.order.put({ id }),
+    }),
+    pay: mutation({
+      args: unchecked<string>(), spaces: () => ['other'], ifNeededIsRefused: 'reject',
+      check: (tx, id) => tx.in('other').order.has(id), apply: (tx, id) => tx.payment.put({ id }),
+    }),
+  },
+});
+
+function scene(app?: AppDefinition) {
+  const world = new World(undefined, app, app);
   const join = (user: string, keysOf = user): Member => {
     const member = world.member(user, undefined, 0, undefined, keysOf);
     member.open('other');
@@ -119,6 +134,25 @@ describe('an update that a peer has seen, and whose number a copy has used', () 
     comeBack(bob, ann);
 
     expect(conflictsOf(bob)).toEqual(['setMoney order']);
+  });
+
+  it.each([
+    ['before', false], ['after', true],
+  ])('takes along an update of another home that needs it and is sent %s its rejection arrives', (_, isHeld) => {
+    const { world, join, write, comeBack, ann, copy } = scene(shop);
+    const bob = join('bob');
+    world.connect(ann, bob);
+    write(ann, 'order', 'a', 'other');
+    write(bob, 'pay', 'a');
+    write(copy, 'order', 'a', 'other');
+    comeBack(copy, ann);
+    const resume = isHeld ? bob.machine.joint?.order.hold('all') : undefined;
+    comeBack(bob);
+
+    resume?.();
+    comeBack(bob);
+
+    expect(conflictsOf(bob)).toEqual(['pay dependency-unknown']);
   });
 });
 

@@ -80,7 +80,7 @@ export class Member extends Device {
   readonly cuts: string[] = [];
 
   constructor(world: World, user: string, keys: Keys, address: string | undefined) {
-    super(world.server, user, world.members.length + 1, () => keys.newId());
+    super(world.server, user, world.members.length + 1, () => keys.newId(), world.deviceApp);
     this.user = user;
     this.address = address;
     this.#world = world;
@@ -229,7 +229,7 @@ export class World {
   readonly #silent = new Set<End>();
   readonly #held: (() => void)[] = [];
 
-  constructor(more?: Partial<Certifier>, app?: AppDefinition) {
+  constructor(more?: Partial<Certifier>, app?: AppDefinition, readonly deviceApp?: AppDefinition) {
     this.server = new TestServer({ app, certifier: testCertifier(more) }).start();
   }
 

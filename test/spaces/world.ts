@@ -4,6 +4,7 @@
  * link is cut.
  */
 import { joinSpaces } from '../../packages/sdk/src/features/multi-space/machine/joint-spaces.js';
+import type { AppDefinition } from '../../packages/sdk/src/model/index.js';
 import { ReplicaMachine } from '../../packages/sdk/src/replica/machine.js';
 import type { ReplicaOutputs } from '../../packages/sdk/src/replica/primitives/outputs.js';
 import { encodeMessage, type Message, type OxbowError } from '../../packages/sdk/src/protocol/index.js';
@@ -36,13 +37,15 @@ export class Device {
   #wakeAtMs = Infinity;
 
   /** `newId`: makes a replica id. Default: the user's name and a number. */
-  constructor(server: TestServer, user: string, seed: number, newId?: () => string) {
+  constructor(server: TestServer, user: string, seed: number, newId?: () => string, app: AppDefinition = testApp) {
     this.#server = server;
     this.#user = user;
     server.tokens.set(user, { user, spaces: { '*': 'rw' } });
     let ids = 0;
     this.machine = new ReplicaMachine({
-      app: testApp, dev: true, joinSpaces, seed, newId: newId ?? (() => `${user}-${++ids}`), user,
+      // reason: a test with another app calls its mutations by name, and makes no typed queries.
+      app: app as typeof testApp,
+      dev: true, joinSpaces, seed, newId: newId ?? (() => `${user}-${++ids}`), user,
       profile: undefined, isAsked: (space) => !this.#closed.has(space),
       transports: [{ name: 'wire', hasToken: true }], out: this.#outputs(),
     });

@@ -319,12 +319,33 @@ describe('a space that a server has open', () => {
       expect(remarkOnLatecomer('unrelated')).toBeUndefined();
     });
 
-    it('records nothing if both have come before it, in whatever order', () => {
+    it('gets no conflict if both have come before it, and records its rows only without a proof', () => {
       const actor = actorOf();
       entryOf(actor.intake(reissued(1, 2, 'c'), ANN, 10));
       entryOf(actor.intake(reissued(2, 1, 'c'), ANN, 10));
-      expect(entryOf(actor.intake(follower, BOB, 10)).effects).toHaveLength(1);
+      const entry = entryOf(actor.intake(follower, BOB, 10));
+      expect(remarkIn(entry)).toBeUndefined();
+      expect(entry.effects.length > 1).toBe(field === 'lost');
     });
+  });
+
+  it('lists a retried lost commit that changes the work of somebody who saw it, although a copy has used its number', () => {
+    const first = { replica: replicaOf('r0'), seq: 1 };
+    const other = { args: { id: 'other', by: 1 }, at: 7 };
+    const follower = updateOf(BOB.replica, 1, { context: { csn: 0, vector: {}, lost: { [first.replica]: 1 } } });
+    const remarkAfter = (ofCopy: Update, id: string) => {
+      const actor = actorOf();
+      entryOf(actor.intake(ofCopy, { ...ANN, replica: ofCopy.id.replica }, 10));
+      entryOf(actor.intake(follower, BOB, 10));
+      const retry = updateOf(ANN.replica, 1, { formerly: first, args: { id, by: 1 } });
+      return remarkIn(entryOf(actor.intake(retry, ANN, 10)));
+    };
+    const reissued = updateOf(replicaOf('copy'), 1, { ...other, formerly: first });
+
+    for (const ofCopy of [reissued, updateOf(first.replica, 1, other)]) {
+      expect(remarkAfter(ofCopy, 'c')).toBe('order');
+      expect(remarkAfter(ofCopy, 'unrelated')).toBeUndefined();
+    }
   });
 
   describe('an update that has got a new ID without the one before it', () => {
@@ -384,6 +405,14 @@ describe('a space that a server has open', () => {
       });
       return entryOf(actor.intake(dependent, BOB, 10)).outcome;
     }
+
+    it('does not get the standing of the copy if it was made in another space', () => {
+      const actor = actorOf();
+      entryOf(actor.intake(ofCopy, { ...ANN, replica: first.replica }, 10));
+      entryOf(actor.intake({ ...needed, name: 'throws' }, ANN, 10));
+      expect(actor.standingOf({ ...first, at: needed.at })).toBe('unknown');
+      expect(actor.standingOf({ ...first, at: ofCopy.at })).toBe('stands');
+    });
 
     it('is rejected if only the update of the copy has arrived', () => {
       expect(outcomeAfter(ofCopy)).toEqual(unknown);

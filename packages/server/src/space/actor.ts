@@ -946,7 +946,9 @@ export class SpaceActor {
     if (!this.#repeats.has(id, id.at)) return undefined;
     const standing = this.#refusals.standingOf(id, neededBy?.needs);
     const found = standing === 'unknown' ? this.#outcomes.standingOf(id, neededBy) : standing;
-    return neededBy && this.#review.mayBeOfAnother(id, found, neededBy) ? 'unknown' : found;
+    const isInDoubt = neededBy ? this.#review.mayBeOfAnother(id, found, neededBy)
+      : id.at !== undefined && this.#review.isContradicted(id, found, id.at);
+    return isInDoubt ? 'unknown' : found;
   }
 
   /** See `Repeats.proves`. */

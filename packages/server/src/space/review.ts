@@ -101,7 +101,12 @@ export class Review {
     if (missing.some(includesNeeded)) return true;
     const { seen = [] } = update.context;
     const wasPending = seen.some(({ replica, seq }) => includesNeeded([replica, seq]));
-    return wasPending && this.#parts.repeats.reissuedOutcomes(needed)
+    return wasPending && this.isContradicted(needed, standing);
+  }
+
+  /** True if an update with this first id, and this time if it is given, has fared otherwise. */
+  isContradicted(first: UpdateId, standing: Standing, at?: number): boolean {
+    return this.#parts.repeats.reissuedOutcomes(first, at)
       .some(({ kind }) => (kind === 'rejected') !== (standing === 'refused'));
   }
 
@@ -173,8 +178,10 @@ export class Review {
     const { awaited, lost, was } = update.context;
     const { nextCsn, space } = this.#parts;
     const places = this.#placesOf(update);
+    // `lost` has no times, so a copy's updates with its numbers can't be told from the lost ones.
+    const mayStillCome = byReplica(lost ?? {}).slice(0, limits.awaitedMax);
     const missing = furthest([
-      ...this.#missingIn(lost), ...this.#missingIn(awaited), ...this.#missingOfAuthor(update),
+      ...mayStillCome, ...this.#missingIn(awaited), ...this.#missingOfAuthor(update),
       ...unproved,
     ]);
     const skipping = this.#overtaken.skipping([...missing, ...this.#gaps(places)], nextCsn(), now);

@@ -93,9 +93,10 @@ export class Reissued {
     return this.#originalsOf(id).some((one) => one.at === at);
   }
 
-  /** The results of all updates with this first id whose users count. */
-  outcomesOf(first: UpdateId, counts: (user: string | null) => boolean): Outcome[] {
-    return this.#settled.of(updateKey(first)).filter(({ user }) => counts(user)).map(told);
+  /** The results of all updates with this first id whose users count. `at` is as in `has`. */
+  outcomesOf(first: UpdateId, counts: (user: string | null) => boolean, at?: number): Outcome[] {
+    return this.#settled.of(updateKey(first))
+      .filter((one) => counts(one.user) && (at === undefined || one.at === at)).map(told);
   }
 
   /** Returns true if another user has committed the update with this first id. */

@@ -88,10 +88,10 @@ export class Repeats {
   }
 
   /** The outcomes of the updates that its owner has committed with this first id and a new one. */
-  reissuedOutcomes(first: UpdateId): readonly Outcome[] {
+  reissuedOutcomes(first: UpdateId, at?: number): readonly Outcome[] {
     const { ledger } = this.#parts;
     return [first, standInFor(first)].flatMap((id) =>
-      this.#reissued.outcomesOf(id, (user) => !ledger.isAnothers(first.replica, user)));
+      this.#reissued.outcomesOf(id, (user) => !ledger.isAnothers(first.replica, user), at));
   }
 
   /** True if the update with this first id is committed, or a later one of its replica. */
