@@ -15,7 +15,7 @@ import {
 } from '../../protocol/index.js';
 import { dated } from '../../replica/identity/reissue.js';
 import { isSameWish } from '../../replica/log/log.js';
-import { withReissuedNeeded } from '../../replica/space/built-on.js';
+import { withNeededNamed } from '../../replica/space/built-on.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
 import { bringShown, holderOf, unsettledUpdates } from '../../replica/space/unsynced.js';
 import { mustHaveRoom } from '../../replica/space/writing.js';
@@ -176,7 +176,9 @@ function withTimesOfNeeded(update: Update, left: ReadonlyMap<string, Update>): U
   const named = needed.map(({ id, formerly = id, at }) => ({ ...formerly, at }));
   const lastOfEach = new Map(named.map((one) => [one.replica, one]));
   const seen = [...lastOfEach.values(), ...context.seen ?? []].slice(0, awaitedMax);
-  return withReissuedNeeded({ ...update, context: { ...context, seen } }, needed);
+  const unnamed = needed.filter(({ id, formerly }) =>
+    formerly !== undefined || lastOfEach.get(id.replica)?.seq !== id.seq);
+  return withNeededNamed({ ...update, context: { ...context, seen } }, unnamed);
 }
 
 /**

@@ -60,9 +60,9 @@ export interface Context {
   /**
    * The pending updates that the author had seen, from a peer or a file: the first id and the time
    * of the last one in each run of consecutive ids. A number alone is not enough, because a copy
-   * may use it too. Only the first update that follows a signed one names it. A needed update that
-   * was reissued is also listed under its new id, with the first one in `formerly`. Commits leave
-   * it out.
+   * may use it too. Only the first update that follows a signed one names it. Each needed update of
+   * another device is also listed under its present id, with the first one in `formerly` if it was
+   * reissued. A reissue adds the needed updates whose outcomes are unknown. Commits leave it out.
    */
   readonly seen?: readonly (UpdateId & Pick<Update, 'at' | 'formerly'>)[] | undefined;
   /**

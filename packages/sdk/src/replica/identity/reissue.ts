@@ -16,6 +16,7 @@ import type { LamportClock } from '../log/lamport-clock.js';
 import type { ChangeLog, Layers } from '../log/layers.js';
 import { LogEntry, type TentativeLog } from '../log/log.js';
 import type { Conflicts } from '../outcomes/conflict.js';
+import { withNeededNamed } from '../space/built-on.js';
 import { isLost } from './own-commits.js';
 import type { OwnIds } from './own-ids.js';
 
@@ -154,13 +155,11 @@ export function reissued(
     const context = contextAfter(old.update, state, rests.get(old), seen[index]);
     const formerly = isUnheard(old) ? old.update.formerly : old.firstId;
     const { name, version, args, at, needs, app, order } = old.update;
-    const update: Update = {
+    const update = withUnknownNamed(state, {
       id: { replica: state.ids.replica, seq: state.nextSeq }, lamport: state.nextLamport,
-      context, name, version, args, at, app,
-      ...(formerly && { formerly }),
-      ...(needs && { needs: withLostUndone(needsAfter(needs, newIds), state) }),
-      ...(order && { order }),
-    };
+      context, name, version, args, at, app, formerly, order,
+      needs: needs && withLostUndone(needsAfter(needs, newIds), state),
+    });
     state.clock.saw(update.lamport);
     state.nextSeq += 1;
     const entry = new LogEntry(update, true, state.user);
@@ -217,9 +216,7 @@ function contextAfter(
     old.context;
   const known = csn > 0 ? { [space]: csn, ...spaces } : spaces;
   return {
-    ...context, awaited, seen, ...(aheadMs !== undefined && { aheadMs }),
-    ...(sawFailedRow && { sawFailedRow }), ...(histories && { histories }),
-    ...(known && { spaces: known }), ...(dates && { dates }), ...(lost && { lost }),
+    ...context, awaited, seen, aheadMs, sawFailedRow, histories, spaces: known, dates, lost,
     // Nobody has watched for a commit under the first id since the last reissue or export.
     ...((old.formerly ?? isUnsure ?? old.rescued) && { isUnsure: true }),
     ...(was && { was: { ...was, isLost: undefined, ...rest } }),
@@ -239,6 +236,15 @@ export function dated(
     context = { ...context, histories: { [space]: realHistory(history), ...context.histories } };
   }
   return { ...update, context: { ...context, dates: { [space]: at, ...context.dates } } };
+}
+
+/** A needed update whose outcome is unknown may have lost its number to the update of a copy. */
+function withUnknownNamed({ conflicts }: Issuer, update: Update): Update {
+  const needed = update.needs ? [...neededBy(update.needs)] : [];
+  return withNeededNamed(update, needed.flatMap((id) => {
+    const record = conflicts.get(id);
+    return record?.outcome.kind === 'unknown' ? { id, at: record.askedAt } : [];
+  }));
 }
 
 /** An undo must not run without its update, so it depends on one that a restore has lost. */

@@ -111,11 +111,13 @@ export function needsOf(
 }
 
 /**
- * `needs` names updates by their present ids, and `context.seen` by their first ones. So the needed
- * updates that were reissued are added with both, or a copy's update could stand in for them.
+ * `needs` names updates only by their present ids, which a copy may use too. So they are added to
+ * `context.seen` with their times, and with their first ids if they were reissued.
  */
-export function withReissuedNeeded(update: Update, needed: readonly Update[]): Update {
-  const named = needed.flatMap(({ id, at, formerly }) => (formerly ? { ...id, at, formerly } : []));
+export function withNeededNamed(
+  update: Update, needed: readonly Pick<Update, 'id' | 'at' | 'formerly'>[],
+): Update {
+  const named = needed.map(({ id, at, formerly }) => ({ ...id, at, formerly }));
   if (named.length === 0) return update;
   // The last ones go first, because a missing proof also counts for the numbers before it.
   const seen = [...update.context.seen ?? [], ...named.reverse()].slice(0, awaitedMax);

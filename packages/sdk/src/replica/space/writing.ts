@@ -11,7 +11,7 @@ import { withCure } from '../../protocol/data/with-cure.js';
 import { explain } from '../../protocol/data/explain.js';
 import type { Needs, Update, UpdateId, Value } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
-import { builtOn, needsOf, withReissuedNeeded, type Undone } from './built-on.js';
+import { builtOn, needsOf, withNeededNamed, type Undone } from './built-on.js';
 import { dated } from '../identity/reissue.js';
 import { LogEntry } from '../log/log.js';
 import type { Layers } from '../log/layers.js';
@@ -113,7 +113,7 @@ export function noteNeeds(
     const needs = needsOf(met, policy === 'keep' ? 'reject' : policy, undoes);
     if (needs) entry.update = { ...entry.update, needs: { ...entry.update.needs, ...needs } };
     const ofOthers = met.flatMap(({ own, update }) => (own ? [] : update));
-    entry.update = withReissuedNeeded(entry.update, ofOthers);
+    entry.update = withNeededNamed(entry.update, ofOthers);
   };
 }
 
