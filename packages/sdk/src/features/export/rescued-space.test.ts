@@ -3,8 +3,9 @@ import {
   defineApp, mutation, reject, table, unchecked, type AppDefinition,
 } from '../../model/index.js';
 import { encodeUpdate, type SpaceId, type Update } from '../../protocol/index.js';
-import { updatesIn } from '../../protocol/exchange/bundle.js';
+import { updatesIn, writeBundle } from '../../protocol/exchange/bundle.js';
 import { ownPendingMax } from '../../protocol/data/limits.js';
+import { holderOf } from '../../replica/space/unsynced.js';
 import { committed, foreign, OneSpace, replicaId } from '../../replica/testing/one-space.js';
 import { Primary } from '../../replica/testing/primary.js';
 import { shelfApp } from '../../replica/testing/shelf-app.js';
@@ -45,6 +46,17 @@ describe('an own update that is not saved yet', () => {
     tablet.mutate('put', item('later'));
 
     takeUnsynced(fileOf(tablet), laptop.space);
+
+    expect(sentBy(laptop)).toEqual([item('earlier'), item('later')]);
+  });
+
+  test('is sent first even if the file is from a version that does not say what its author had seen', () => {
+    const laptop = new OneSpace(shelfApp);
+    laptop.mutate('put', item('earlier'));
+    const file = fileOf(laptop);
+    const updates = [...updatesIn(file.bundle), foreign(['tablet', 1, 2], ['put', item('later')])];
+
+    takeUnsynced({ ...file, bundle: writeBundle(ROOM, holderOf(updates)) }, laptop.space);
 
     expect(sentBy(laptop)).toEqual([item('earlier'), item('later')]);
   });

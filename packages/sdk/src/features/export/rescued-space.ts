@@ -87,7 +87,9 @@ export function takeUnsynced<A extends AppDefinition>(
   const history = historyOf(replica);
   const updates = updatesIn(one.bundle);
   if (one.history === '' || history === one.history) {
-    releaseOwnAmong(updates, replica);
+    // The updates of versions before 0.11 don't say what their authors had seen.
+    const known = updates.filter((update) => isHeld(update, replica));
+    if (replica.stages.releaseIfKnown(known.map(({ id }) => id))) replica.insides.changed();
     try {
       readBundle(one.bundle, replica, 'updates');
     } catch (error) {
@@ -104,25 +106,6 @@ export function takeUnsynced<A extends AppDefinition>(
   // The history differs: the server was restored or is new. It could not tell what these updates
   // build on, so they become our own.
   adoptUnknown(updates, replica);
-}
-
-/**
- * Own updates normally wait for the disk, but a file can take them to another device before that.
- * If they come back in a file, its other updates may build on them and must not be sent first.
- */
-function releaseOwnAmong<A extends AppDefinition>(
-  updates: readonly Update[], replica: SpaceReplica<A>,
-): void {
-  const { state, changed } = replica.insides;
-  if (!state.isLeaderTab) return;
-  const waiting = new Set(state.layers.log.unreleasedOwn());
-  const isWaiting = (update: Update): boolean => {
-    const held = state.held(update.id);
-    return held !== undefined && waiting.has(held) && isHeld(update, replica);
-  };
-  if (!updates.some(isWaiting)) return;
-  replica.stages.releaseUnsaved();
-  changed();
 }
 
 const historyOf = <A extends AppDefinition>(replica: SpaceReplica<A>): string =>

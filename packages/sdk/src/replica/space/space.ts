@@ -621,6 +621,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
   receiveUpdates(updates: readonly Update[]): Reception {
     const { taken, reception, isCloned } = takeUpdates(this.#state, updates);
     if (taken.length > 0) this.#settler.insert(taken);
+    for (const { context } of taken) this.stages.releaseIfKnown(context.seen ?? []);
     this.#received(taken.length > 0, isCloned ? 'cloned' : undefined);
     return reception;
   }

@@ -76,6 +76,20 @@ export class OwnStages<A extends AppDefinition> {
     this.#hasLeftUnsaved = true;
   }
 
+  /**
+   * A file can take an own update to other devices before it is on disk. `ids`: updates that
+   * others are known to have. If one of them still waits for the disk, it is sent at once, because
+   * the updates that build on it must not be sent first. Returns true in that case.
+   */
+  releaseIfKnown(ids: readonly UpdateId[]): boolean {
+    const { isLeaderTab, layers: { log } } = this.#state;
+    const isWaiting = (id: UpdateId): boolean => log.get(id)?.arrival === 0;
+    if (!isLeaderTab || !ids.some(isWaiting)) return false;
+    this.releaseUnsaved();
+    log.rearrive();
+    return true;
+  }
+
   /** Another tab writes to the disk, so the update goes to that tab at once. */
   releaseToLeaderTab(entry: LogEntry): void {
     this.#state.layers.log.release(entry);
