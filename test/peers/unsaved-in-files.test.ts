@@ -127,3 +127,25 @@ describe('an unsaved update is committed before the work that builds on it', () 
     expect(await outcomeAt(laptop, disk)).toEqual(IN_ORDER);
   });
 });
+
+test('the device that has imported an update is told if it came late, because its author may be gone', async () => {
+  const { office, disk, device, peer } = await start();
+  const laptop = await device('ann', { storage: disk });
+  const tablet = await peer('ann');
+  const bob = await peer('bob');
+  // The laptop never saves its update, and never connects again.
+  laptop.goOffline();
+  const file = await resetAfter(await addUnsaved(laptop, disk), tablet);
+  await bob.importUnsynced(file, { signedOnly: true });
+  await (await bob.open('site')).mutate.set({ id: 'last', value: 1 }).until('committed');
+  expect(await sumIn(office)).toBe(0);
+
+  tablet.goOnline();
+
+  const site = await tablet.open('site');
+  await expect.poll(() => site.pending()).toEqual([]);
+  expect(await sumIn(site)).toBe(1);
+  expect(site.conflicts).toMatchObject([{ name: 'add', changed: 'order' }]);
+  await site.conflicts[0]?.retry().until('committed');
+  expect([await sumIn(site), site.conflicts]).toEqual([1, []]);
+});

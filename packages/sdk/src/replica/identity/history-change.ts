@@ -213,13 +213,25 @@ export class HistoryChange {
    * Returns undefined for an ordinary update, and for one whose outcome speaks for itself.
    */
   compare(update: Update, outcome: FinalOutcome): ConflictRecord['changed'] | 'same' {
-    const { base } = this.#state.layers;
     if (outcome.kind === 'rejected' || outcome.kind === 'unknown') return undefined;
-    const remark = base.row(OUTCOME_TABLE, remarkKey(update))?.['remark'];
+    const remark = this.#remarkOn(update);
     if (remark === 'result' || remark === 'order') return remark;
     if (remark === 'unverified') this.#reportUnverified();
     const before = update.context.was?.outcome;
     return before && (isSameOutcome(before, outcome) ? 'same' : 'result');
+  }
+
+  /**
+   * The author of an imported update may be gone, or may never have saved it. So the device that
+   * has imported it lists the conflict too, which the update's receipt would not show.
+   */
+  listIfImportedLate(entry: LogEntry, settled: Settlement): void {
+    if (!entry.isAwaited || settled.outcome.kind === 'unknown') return;
+    if (this.#remarkOn(entry.update) === 'order') this.listOnce(entry, settled, 'order');
+  }
+
+  #remarkOn(update: Update): unknown {
+    return this.#state.layers.base.row(OUTCOME_TABLE, remarkKey(update))?.['remark'];
   }
 
   #reportUnverified(): void {
