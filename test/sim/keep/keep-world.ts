@@ -6,7 +6,8 @@
  * 1. The majority is lost, and field workers write. A stranger asks for their files.
  * 2. The workers are lost for good, and so are the files of W − 1 nodes. The others lose power.
  * 3. A colleague must see each update that was `shared`, and is lost, too.
- * 4. The majority returns. These updates must be committed, and all files deleted.
+ * 4. The majority returns. These updates must be committed, and all files deleted, except for
+ *    those that the usual faults have stranded (stranded.ts).
  */
 import { createHash } from 'node:crypto';
 import {
@@ -14,7 +15,7 @@ import {
   protocolVersions, updateKey, type ReplicaId, type Signed, type UpdateId,
 } from '@oxbow/sdk/protocol';
 import type { Link } from '../../../packages/sdk/src/drivers/transport/transport.js';
-import type { Folder, Found } from '../../../packages/server/src/files/chunk-store.js';
+import type { Done, Folder, Found } from '../../../packages/server/src/files/chunk-store.js';
 import { MemoryChunkStore } from '../../../packages/server/src/files/testing/memory-chunk-store.js';
 import { NodeKeep } from '../../../packages/server/src/host/node-keep.js';
 import type { NodeParts } from '../../../packages/server/src/host/node.js';
@@ -27,6 +28,7 @@ import type { Random } from '../world/random.js';
 import { Turmoil } from '../world/turmoil.js';
 import { Process } from '../world/world.js';
 import type { KeepSwarm } from './draw.js';
+import { findStranded, updatesIn } from './stranded.js';
 import { Worker } from './worker.js';
 
 const WRITING_MS = 7_000;
@@ -36,6 +38,15 @@ const PATIENCE_MS = 90_000;
 /** Calls take time, overtake each other, and are lost in a crash. */
 class KeptDisk extends MemoryChunkStore {
   onRead: (() => void) | undefined;
+  /** Each file that has ever reached this disk. */
+  readonly written: Uint8Array[] = [];
+
+  override put(folder: Folder, piece: 0, bytes: Uint8Array, done: Done): void {
+    super.put(folder, piece, bytes, (error) => {
+      if (error === undefined) this.written.push(bytes);
+      done(error);
+    });
+  }
 
   override get(folder: Folder, piece: 0, done: Found<Uint8Array>): void {
     super.get(folder, piece, (...found) => {
@@ -86,6 +97,8 @@ export class KeepWorld {
   play(nodes: readonly SimNode[], clients: readonly string[]): void {
     const { world, network } = this.#setting;
     const random = this.#random;
+    const written = [...this.#disks.values()].flatMap((disk) => disk.written);
+    const stranded = findStranded(this.#setting, this.#files, written);
     for (const client of clients) network.partition(client, true);
     network.cutWhere(() => true, 'the scene of the field workers begins');
     const colleague = new Worker('colleague', this.#setting);
@@ -115,7 +128,11 @@ export class KeepWorld {
     colleague.crash();
 
     this.#bringBack(nodes, left);
-    this.#await('kept files are deleted when they are settled', () => this.#files.length === 0);
+    const isStranded = (file: Uint8Array): boolean => {
+      const updates = updatesIn(file);
+      return updates.length > 0 && updates.every(({ key }) => stranded.has(key));
+    };
+    this.#await('kept files are deleted when they are settled', () => this.#files.every(isStranded));
     const uncommitted = lacking((space, id) => truthOf(this.#setting, space).csnByUpdate.has(updateKey(id)));
     if (uncommitted !== '') throw new Violation('an update that W nodes have kept is committed', uncommitted);
     network.healAll();
