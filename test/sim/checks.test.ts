@@ -92,6 +92,20 @@ describe('an update that is undone twice', () => {
     expect(() => check(false, true)).toThrow('an update is undone once');
   });
 
+  test('under two ids is accepted only if the second undo changes nothing', () => {
+    const under = (present: string) =>
+      ({ ...undo, needs: { ...undo.needs, undoes: idOf(present), undone: { ...idOf('undone'), at: 1 } } });
+    const checkWith = (effects: Effect[]) => () => {
+      const truth = new Truth({ keptEntries: 10 });
+      commit(truth, 'a', under('imported'));
+      commit(truth, 'b', under('reissued'), { effects });
+      new UndoChecks().check(truth, newTally());
+    };
+
+    expect(checkWith([])).not.toThrow();
+    expect(checkWith([ROW])).toThrow('an update is undone once');
+  });
+
   test('is excused if neither can have known of it', () => {
     const tally = check(true, true);
     expect([tally.examined, excusedIn(tally)]).toEqual([1, 1]);

@@ -440,6 +440,15 @@ const isOfCopy = ({ outcome }: CommitEntry): boolean =>
 
 export const firstIdOf = ({ id, body }: CommitEntry): string => updateKey(body?.formerly ?? id);
 
+/** True for two undos of one update. Older clients name that update only by its present id. */
+export function undoSameUpdate(one: CommitEntry, other: CommitEntry): boolean {
+  const a = one.body?.needs;
+  const b = other.body?.needs;
+  if (a?.undoes === undefined || b?.undoes === undefined) return false;
+  if (a.undone === undefined || b.undone === undefined) return updateKey(a.undoes) === updateKey(b.undoes);
+  return a.undone.at === b.undone.at && updateKey(standInFor(a.undone)) === updateKey(standInFor(b.undone));
+}
+
 /**
  * The codes with which a server rejects an update because it was written for another version of the
  * app. In the simulation this must not happen: the server converts the arguments, or the update
@@ -732,6 +741,7 @@ export function checkCounters(truth: Truth, rows: RowsByTable): void {
     // A commit may name the stand-in for its first id (unproved-ids.ts).
     const firsts = [formerly, standInFor(formerly)].map((first) => `${updateKey(first)} ${at}`);
     if (needs?.undoes) firsts.push(`undo of ${updateKey(needs.undoes)}`);
+    if (needs?.undone) firsts.push(`undo of ${updateKey(standInFor(needs.undone))} ${needs.undone.at}`);
     if (changesNothing(entry) && firsts.some((first) => counted.has(first))) continue;
     if (repeatsRetry(truth, entry)) continue;
     for (const first of firsts) counted.add(first);

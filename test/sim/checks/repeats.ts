@@ -11,7 +11,7 @@ import { standInFor } from '../../../packages/server/src/space/ledger/unproved-i
 import { wishOf } from '../clients/wishes.js';
 import { userOf } from '../world/network.js';
 import type { Process } from '../world/world.js';
-import { areEqual, changesNothing, firstIdOf, retriesAnother, Violation, type Truth } from './checkers.js';
+import { areEqual, changesNothing, firstIdOf, retriesAnother, undoSameUpdate, Violation, type Truth } from './checkers.js';
 import { count, type Tally } from './coverage.js';
 
 const FORGOTTEN = 'it came again after its space was deleted';
@@ -70,7 +70,7 @@ function replaces(retry: CommitEntry, { id, body }: CommitEntry): boolean {
 /** True for two copies of one update, two undos of one update, or two retries of one conflict. */
 function isSameRequest(first: CommitEntry, again: CommitEntry): boolean {
   const marks = marksOf(first);
-  return marksOf(again).some((mark) => marks.includes(mark));
+  return undoSameUpdate(first, again) || marksOf(again).some((mark) => marks.includes(mark));
 }
 
 function marksOf({ id, body }: CommitEntry): string[] {
@@ -78,7 +78,6 @@ function marksOf({ id, body }: CommitEntry): string[] {
   const { formerly = id, name, at, needs } = body;
   // One of two copies may name the stand-in for their first id.
   const marks = [`${name} ${updateKey(standInFor(formerly))} ${at}`];
-  if (needs?.undoes) marks.push(`undo of ${updateKey(needs.undoes)}`);
   if (needs?.retries) marks.push(`retry of ${updateKey(needs.retries)} ${needs.retries.at}`);
   return marks;
 }
@@ -181,6 +180,8 @@ export class UndoChecks {
   }
 
   #mayBeUnaware(first: CommitEntry, again: CommitEntry): boolean {
+    // Two devices that know the update by different ids can't see that the other has undone it.
+    if (undoSameUpdate(first, again) && !areEqual(first.body?.needs?.undoes, again.body?.needs?.undoes)) return true;
     const times = [first, again].map(({ body }) => body?.at ?? NaN);
     return this.#usersWithTabs.has(again.user) || this.#losses.some(({ user, at }) =>
       user === again.user && Math.min(...times) <= at && at <= Math.max(...times));
