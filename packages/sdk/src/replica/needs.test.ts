@@ -249,13 +249,13 @@ test('a reissued update needs its order under the id that the leader tab has giv
 
 test('a reissued undo names its update by the id under which a copy has had it committed', () => {
   const one = open();
-  const { id } = one.mutate('order', order('a'));
+  const { id, at } = one.mutate('order', order('a'));
   one.space.undo(id, 7000);
   one.write();
   const undoes = rejectFirstOfCopy(one);
   one.space.reissue(replicaId('fresh'));
   expect(one.ownUpdates().map(({ needs }) => needs))
-    .toEqual([{ policy: 'reject', seqs: { copy: [7] }, undoes }]);
+    .toEqual([{ policy: 'reject', seqs: { copy: [7] }, undoes, undone: { ...id, at } }]);
 });
 
 test('a mutation that depends on too many waiting updates throws and changes nothing', () => {

@@ -146,6 +146,11 @@ export interface Needs {
   /** The update that this one undoes. It is also in `seqs` if it was still pending. */
   readonly undoes?: UpdateId | undefined;
   /**
+   * The first ID and the time of that update. Two devices may know it under different IDs, and
+   * copies may use one ID for different updates, so the server recognizes a second undo by these.
+   */
+  readonly undone?: (UpdateId & { readonly at: number }) | undefined;
+  /**
    * The outcome that this pending update had when its inverse was made. With any other outcome the
    * undo is rejected, because it may hit the rows of somebody else. Default: `applied`.
    */

@@ -401,7 +401,7 @@ function readFormerPlace(fields: Fields): FormerPlace {
 }
 
 function readNeeds(value: unknown, path: string): Needs {
-  const { policy, seqs: given, undoes, undoneAs, retries } = fieldsOf(value, path);
+  const { policy, seqs: given, undoes, undone, undoneAs, retries } = fieldsOf(value, path);
   if (policy !== 'reject' && policy !== 'review') throw new BadField(path, explain('has no policy'));
   const found = fieldsOf(given, path);
   const seqs: Record<ReplicaId, number[]> = {};
@@ -420,7 +420,8 @@ function readNeeds(value: unknown, path: string): Needs {
     return { policy, seqs, retries: { ...conflict, ...changed } };
   }
   if (undoes === undefined) return { policy, seqs };
-  const needs: Needs = { policy, seqs, undoes: readId(undoes, path) };
+  const needs: Writable<Needs> = { policy, seqs, undoes: readId(undoes, path) };
+  if (undone !== undefined) needs.undone = readSeen(undone);
   if (undoneAs === undefined) return needs;
   const outcome = readOutcome(undoneAs);
   if (outcome.kind === 'rejected') throw new BadField(path, explain('undoes a rejection'));

@@ -194,10 +194,10 @@ export class HistoryChange {
     this.dropRolledBack(({ id }) => isKept(id) && id.seq > before.seqOf(id.replica));
     for (const record of records) {
       this.#settler.putConflict(record);
-      const { undoes: id, name, version, args } = record;
+      const { undoes: id, undone, name, version, args } = record;
       // The arguments of an undo may contain rows that were deleted since.
       if (id === undefined || deletedCsn > 0) continue;
-      this.#settler.putUndo({ id, csn, name, version, args });
+      this.#settler.putUndo({ id, undone, csn, name, version, args });
     }
     for (const { id } of undos.forget((one) => isGone(one.id))) this.#owner.changes.undoRemoved(id);
     // Only the tab that writes to the disk reports this. Other tabs may have started later, and

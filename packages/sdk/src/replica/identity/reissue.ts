@@ -16,7 +16,7 @@ import type { LamportClock } from '../log/lamport-clock.js';
 import type { ChangeLog, Layers } from '../log/layers.js';
 import { LogEntry, type TentativeLog } from '../log/log.js';
 import type { Conflicts } from '../outcomes/conflict.js';
-import { withNeededNamed } from '../space/built-on.js';
+import { originOf, withNeededNamed } from '../space/built-on.js';
 import { isLost } from './own-commits.js';
 import type { OwnIds } from './own-ids.js';
 
@@ -151,14 +151,18 @@ export function reissued(
 ): LogEntry[] {
   const rests = restsOf(entries, state.space);
   const seen = seenBy(entries, state.ids);
+  // An update that was never sent gets another first id, which its undo must name.
+  const origins = new Map<string, Needs['undone']>();
   return entries.map((old, index) => {
     const context = contextAfter(old.update, state, rests.get(old), seen[index]);
     const formerly = isUnheard(old) ? old.update.formerly : old.firstId;
     const { name, version, args, at, needs, app, order } = old.update;
+    const undone = needs?.undoes && origins.get(updateKey(needs.undoes));
     const update = withUnknownNamed(state, {
       id: { replica: state.ids.replica, seq: state.nextSeq }, lamport: state.nextLamport,
       context, name, version, args, at, app, formerly, order,
-      needs: needs && withLostUndone(needsAfter(needs, newIds), state),
+      needs: needs
+        && withLostUndone(needsAfter(undone ? { ...needs, undone } : needs, newIds), state),
     });
     state.clock.saw(update.lamport);
     state.nextSeq += 1;
@@ -169,6 +173,7 @@ export function reissued(
     state.ids.noteReissued(entry, old.update.id);
     owner.changes.updateAdded({ update });
     newIds.set(updateKey(old.update.id), update.id);
+    if (isUnheard(old)) origins.set(updateKey(old.update.id), originOf(entry));
     return entry;
   });
 }

@@ -162,7 +162,8 @@ function recordOf(
     id, csn: 0, at, name, version, args, askedAt,
     attempt: effects.filter(({ table }) => table[0] !== '.'),
     outcome: { kind: 'rolled-back', was: outcome }, effects: [],
-    obstacles: [], refused: [], undoes: needs?.undoes, retries: needs?.retries, firstId,
+    obstacles: [], refused: [], undoes: needs?.undoes, undone: needs?.undone,
+    retries: needs?.retries, firstId,
     ...(lost.length > 0 && { lost: boundedLost(lost) }),
     ...(context.seen && { seen: context.seen }),
   };

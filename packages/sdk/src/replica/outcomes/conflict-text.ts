@@ -62,8 +62,8 @@ export function readConflict(text: string): ConflictRecord {
   };
 }
 
-export const undoText = ({ id, csn, name, version, args, isPartial }: UndoRecord): string =>
-  JSON.stringify({ id, csn, name, version, args: pack(args), isPartial });
+export const undoText = ({ id, csn, name, version, args, isPartial, undone }: UndoRecord): string =>
+  JSON.stringify({ id, csn, name, version, args: pack(args), isPartial, undone });
 
 /** `text` must be an undamaged result of `undoText`. */
 export function readUndo(text: string): UndoRecord {

@@ -62,6 +62,8 @@ export interface ConflictRecord {
   readonly refused: readonly UpdateId[];
   /** Set if this update was an undo: the update that it should undo. */
   readonly undoes?: UpdateId | undefined;
+  /** The first id and the time of that update. */
+  readonly undone?: Needs['undone'];
   /**
    * Set if the request has had another id before: that of the conflict which this update retried,
    * or its own first id. All conflicts of one request share it, so only one retry takes effect.
@@ -153,7 +155,8 @@ export function conflictRecord(
   const refused = refusedBelow ?? [];
   return {
     id, csn, at, name, version, args, askedAt, attempt, outcome, effects, obstacles, refused,
-    undoes: needs?.undoes, retries: needs?.retries ?? (formerly && { ...formerly, at: askedAt }),
+    undoes: needs?.undoes, undone: needs?.undone,
+    retries: needs?.retries ?? (formerly && { ...formerly, at: askedAt }),
     // With the first id, the server recognizes the update if a tab of an older version retries it.
     ...(changed && { changed, firstId: entry.firstId }),
     // A device keeps only a hash of the rows that a lost commit wrote.

@@ -9,7 +9,7 @@
  */
 import { updateKey } from '../../protocol/index.js';
 import { undosMax } from '../../protocol/data/limits.js';
-import type { OxbowError, UpdateId, Value } from '../../protocol/index.js';
+import type { Needs, OxbowError, UpdateId, Value } from '../../protocol/index.js';
 import type { Receipt, UpdateReceipt } from '../log/receipt.js';
 
 /**
@@ -19,6 +19,8 @@ import type { Receipt, UpdateReceipt } from '../log/receipt.js';
 export interface UndoRecord {
   /** The update to undo. */
   readonly id: UpdateId;
+  /** Its first id and its time. Older versions did not store them. */
+  readonly undone?: Needs['undone'];
   /** The number of its commit. */
   readonly csn: number;
   readonly name: string;

@@ -81,7 +81,13 @@ export interface Undone {
   readonly entry?: LogEntry;
   /** True if the server must check that it has applied the update, although there is no `entry`. */
   readonly isNeeded?: boolean;
+  /** Its first id and its time, which older versions did not store. An `entry` has them too. */
+  readonly origin?: Needs['undone'];
 }
+
+/** What all copies of an update have in common, whichever ids they have now. */
+export const originOf = ({ firstId, update: { at } }: LogEntry): Needs['undone'] =>
+  ({ ...firstId, at });
 
 /**
  * Creates the list of updates that an update depends on. It is sent with the update. `undoes`: the
@@ -105,7 +111,8 @@ export function needsOf(
   for (const of of Object.values(seqs)) of.sort((a, b) => a - b);
   if (undoes === undefined) return { policy, seqs };
   const undoneAs = undoes.entry?.execution.outcome;
-  const needs = { policy, seqs, undoes: undoes.id };
+  const undone = undoes.entry ? originOf(undoes.entry) : undoes.origin;
+  const needs = { policy, seqs, undoes: undoes.id, undone };
   if (undoes.isNeeded) return needing(needs, undoes.id);
   return undoneAs && undoneAs.kind !== 'applied' ? { ...needs, undoneAs } : needs;
 }

@@ -5,14 +5,13 @@
  */
 import type { AppDefinition, Inverse } from '../../model/index.js';
 import { TRANSACTED_TABLE } from '../../model/rows/outcome-row.js';
-import {
-  OxbowError, type Effect, type ReceivedBase, type Update, type UpdateId,
-} from '../../protocol/index.js';
+import { OxbowError, type Effect, type ReceivedBase, type Update } from '../../protocol/index.js';
 import { Ledger } from '../log/ledger.js';
 import type { LogEntry } from '../log/log.js';
 import { rowsAt } from '../log/overlay.js';
 import type { RecentEntry } from '../log/recent-log.js';
 import type { NoInverse, UndoRecord } from '../outcomes/undo.js';
+import { originOf } from './built-on.js';
 import type { SpaceState } from './state.js';
 import { isInvertible, pendingInverse } from './taking-back.js';
 
@@ -43,7 +42,7 @@ export function committedInverse<A extends AppDefinition>(
   // effects, and the first commit has them.
   const { entry, before } = (isEmpty && formerly ? kept.find(firstId) : settled) ?? {};
   if (before === undefined || entry?.body?.at !== at) return undefined;
-  return found(state, id, csn, () => {
+  return found(state, held, { id, csn }, () => {
     const { effects, parts = {} } = entry;
     const others = layers.neighbours?.done(layers, held, parts);
     const rowsWith = rowsAt(runner.app, held, layers.base, kept.writtenAfter(entry.csn));
@@ -65,19 +64,21 @@ export function skippedInverses<A extends AppDefinition>(
     // The rows below a reissued update may already include its first copy.
     const mayBeRepeat = formerly && formerly.seq <= state.settledSeq(formerly.replica);
     if (mayBeRepeat || !isInvertible(state, entry, entry.outcome)) continue;
-    inverses.set(entry, found(state, id, base.csn, () => pendingInverse(state, entry)));
+    const commit = { id, csn: base.csn };
+    inverses.set(entry, found(state, entry, commit, () => pendingInverse(state, entry)));
   }
   return inverses;
 }
 
 function found<A extends AppDefinition>(
-  { runner: { app } }: SpaceState<A>, id: UpdateId, csn: number, find: () => Inverse | undefined,
+  { runner: { app } }: SpaceState<A>, held: LogEntry, { id, csn }: Pick<UndoRecord, 'id' | 'csn'>,
+  find: () => Inverse | undefined,
 ): FoundInverse {
   try {
     const inverse = find();
     if (inverse === undefined) return { id, csn, error: undefined };
     const version = app.definitions.get(inverse.name)?.version ?? 1;
-    return { ...inverse, id, csn, version, args: inverse.args };
+    return { ...inverse, id, undone: originOf(held), csn, version, args: inverse.args };
   } catch (error) {
     if (!(error instanceof OxbowError)) throw error;
     return { id, csn, error };

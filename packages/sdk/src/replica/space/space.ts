@@ -340,13 +340,14 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     const receipt = this.mutate(name, again, at, {
       formerly, lostAt: record.at, lostIn: record.changed ? undefined : 'lost',
       follows: contextOfRetry(record, this.#state.context),
-      undoes: undoes && undoneAgain(this.#state, this.#present(undoes)),
+      undoes: undoes && undoneAgain(this.#state, this.#present(undoes), record.undone),
       retries: undoes ? undefined : retries,
     });
     this.accept(id);
-    // The server recognizes a second undo by the id that it names, so all must name the new one.
+    // The server recognizes a second undo by the update that it names, so all name the new one.
+    const undone = { ...formerly ?? receipt.id, at: receipt.at };
     for (const undo of isSame ? this.#listedUndosOf(id) : []) {
-      this.#settler.putConflict({ ...undo, undoes: receipt.id });
+      this.#settler.putConflict({ ...undo, undoes: receipt.id, undone });
     }
     return receipt;
   }

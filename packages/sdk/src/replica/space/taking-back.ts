@@ -13,6 +13,7 @@ import type { Undone } from './built-on.js';
 import type { LogEntry } from '../log/log.js';
 import { rowsAt } from '../log/overlay.js';
 import type { FinalOutcome, Receipt } from '../log/receipt.js';
+import type { UndoRecord } from '../outcomes/undo.js';
 import type { SpaceState } from './state.js';
 import { mustAccept } from './writing.js';
 
@@ -37,7 +38,8 @@ export function takeBack<A extends AppDefinition>(space: TakingBack<A>, id: Upda
   const inverse = inverseFor(space.state, id, space.outcomeOf);
   if (inverse === undefined) throw new OxbowError('undo-unknown', 'This update has nothing to undo.');
   const entry = log.get(id);
-  const receipt = space.write(inverse.name, inverse.args, entry?.own ? { id, entry } : { id });
+  const undone = entry?.own ? { id, entry } : { id, origin: inverse.undone };
+  const receipt = space.write(inverse.name, inverse.args, undone);
   undos.done(id, receipt);
   if (inverse.isPartial) {
     space.report(new OxbowError('undo-partial', 'A deleted row is back without the fields that this version of the app does not know.'));
@@ -46,9 +48,11 @@ export function takeBack<A extends AppDefinition>(space: TakingBack<A>, id: Upda
 }
 
 /** What the retry of an undo takes back. By now that update may be lost, or pending again. */
-export function undoneAgain<A extends AppDefinition>(state: SpaceState<A>, id: UpdateId): Undone {
+export function undoneAgain<A extends AppDefinition>(
+  state: SpaceState<A>, id: UpdateId, origin: Undone['origin'],
+): Undone {
   const isSettled = id.seq <= state.settledSeq(id.replica);
-  return { id, isNeeded: !isSettled || state.refusals.standingOf(id) === 'refused' };
+  return { id, origin, isNeeded: !isSettled || state.refusals.standingOf(id) === 'refused' };
 }
 
 /** See `SpaceReplica.checkUndo`. */
@@ -62,7 +66,7 @@ export function checkUndo<A extends AppDefinition>(state: SpaceState<A>, id: Upd
 /** Returns undefined if the update has nothing to undo, and throws if it cannot be undone. */
 function inverseFor<A extends AppDefinition>(
   state: SpaceState<A>, id: UpdateId, outcomeOf?: TakingBack<A>['outcomeOf'],
-): KnownInverse | undefined {
+): (KnownInverse & Pick<UndoRecord, 'undone'>) | undefined {
   const entry = state.layers.log.get(id);
   if (entry?.own === true) return pendingInverse(state, entry);
   const record = state.undos.get(id);

@@ -188,6 +188,47 @@ describe('an undo whose commit is gone', () => {
 describe.each([
   ['at once', (server: TestServer) => server],
   ['after a restart', (server: TestServer) => server.restarted()],
+  ['once the commits are gone', muchLater],
+])('a second undo %s', (_when, later) => {
+  const idOf = (replica: string) => ({ replica: replicaOf(replica), seq: 1 });
+  /** Without a time, it is the undo of an older client. */
+  function undoOf(present: string, at?: number, first = 'laptop'): Partial<Update> {
+    const undone = at === undefined ? undefined : { ...idOf(first), at };
+    return { needs: { policy: 'reject', seqs: {}, undoes: idOf(present), undone } };
+  }
+
+  test.each([
+    ['both know the update by new ids', undoOf('phone', 1), undoOf('tablet', 1), false],
+    ['only the first knows it by a new id', undoOf('phone', 1), undoOf('laptop', 1), false],
+    ['only the second knows it by a new id', undoOf('laptop', 1), undoOf('phone', 1), false],
+    ['the first is of an older client', undoOf('phone'), undoOf('phone', 1), false],
+    ['the second is of an older client', undoOf('phone', 1), undoOf('phone'), false],
+    ['its update only shares a number', undoOf('laptop', 1), undoOf('laptop', 2), true],
+    ['its update only shares a first id', undoOf('laptop', 1), undoOf('phone', 2), true],
+    ['an older client has undone an update with its first id', undoOf('laptop'), undoOf('phone', 2), true],
+  ])('takes effect once for each update if %s', (_, first, second, doesRun) => {
+    const server = newServer();
+    send(server, 'first', [first]);
+    const next = later(server);
+    expect(send(next, 'second', [second])).toEqual([APPLIED, doesRun]);
+    expect(send(later(next), 'third', [second])).toEqual([APPLIED, false]);
+  });
+
+  test('that was reissued can be redone only if it is a copy of the first', () => {
+    const server = newServer();
+    send(server, 'first', [undoOf('phone', 1)]);
+    send(server, 'other', [{ ...undoOf('tablet', 1), formerly: idOf('old') }]);
+    send(server, 'copy', [{ ...undoOf('tablet', 1), formerly: idOf('first') }]);
+    const next = later(server);
+    expect(send(next, 'a', [undoOf('other', 5, 'old')])).toEqual([{ kind: 'rejected', code: 'already-retried' }, false]);
+    expect(send(next, 'b', [undoOf('copy', 5, 'first')])).toEqual([APPLIED, true]);
+    expect(send(next, 'c', [undoOf('first', 5, 'first')])).toEqual([APPLIED, false]);
+  });
+});
+
+describe.each([
+  ['at once', (server: TestServer) => server],
+  ['after a restart', (server: TestServer) => server.restarted()],
   ['once the undos are gone', muchLater],
 ])('a redo %s', (_when, later) => {
   const undoOf = (replica: string): Partial<Update> =>

@@ -14,12 +14,12 @@
  * The retry of a conflict is treated like an undo (follow-ups.ts).
  */
 import { keyText, OUTCOME_TABLE, outcomeEffect, outcomeIn, type Tables } from '@oxbow/sdk/model';
-import { checksum, isOfKey } from '@oxbow/sdk/protocol';
+import { checksum, isOfKey, updateKey } from '@oxbow/sdk/protocol';
 import type {
   CommitEntry, Effect, KeyText, Outcome, ReplicaId, Row, Update, UpdateId,
 } from '@oxbow/sdk/protocol';
 import {
-  identitiesOf, isEmpty, nothingToUndo, replacementOf, UNDO_PREFIX, verdictsOf,
+  fits, identitiesOf, isEmpty, markOf, nothingToUndo, replacementOf, UNDO_PREFIX, verdictsOf,
   type Identity, type Verdict,
 } from './follow-ups.js';
 import { standInFor } from './unproved-ids.js';
@@ -39,6 +39,10 @@ type Remembered = {
   readonly tab?: string;
   /** In a summary of undos, the last commit among those of all other tabs, or 0. */
   readonly othersCsn?: number;
+  /** See `Identity.mark`. */
+  readonly mark?: string;
+  /** In a row with a mark, the `markOf` the undo itself. */
+  readonly by?: string;
 };
 
 /** Undefined if no row of the replica and the user has been deleted. */
@@ -53,6 +57,10 @@ export class FirstIds {
   readonly #unwritten = new Map<KeyText, Row | null>();
   /** The replicas that any row is about. The updates of all others need no lookup. */
   readonly #replicas = new Set<ReplicaId>();
+  /** The rows, whether they are written or not. */
+  readonly #all: Pick<Tables, 'row'> = {
+    row: (table, key) => this.#unwritten.get(key) ?? this.#tables.row(table, key),
+  };
 
   constructor(tables: Tables) {
     this.#tables = tables;
@@ -89,9 +97,8 @@ export class FirstIds {
     const { replica } = identity.first;
     // Older versions wrote rows without `first`, and only for replicas with peers.
     if (!this.#replicas.has(replica) && !isOfKey(replica)) return undefined;
-    const row: Tables['row'] = (table, key) =>
-      this.#unwritten.get(key) ?? this.#tables.row(table, key);
-    return outcomeIn({ row }, rowIdOf(identity, user));
+    if (!fits(identity, rowIn(this.#all, identity, user)?.mark)) return undefined;
+    return outcomeIn(this.#all, rowIdOf(identity, user));
   }
 
   /** True if the update may be one of those whose rows were deleted, or replaced by one. */
@@ -100,10 +107,11 @@ export class FirstIds {
     if (this.#summaryAbout({ first, at, name }, user) !== undefined) return true;
     const replacement = replacementOf(update);
     if (replacement !== undefined) return this.#summaryAbout(replacement, user) !== undefined;
-    const [followUp] = identitiesOf(needs);
-    const undos = followUp && this.#summaryAbout(followUp, user);
     // An author who has seen the result of the other undos really wants this one.
-    return undos !== undefined && context.csn < lastOfOthers(undos, tabOf(id, first));
+    return identitiesOf(needs).some((followUp) => {
+      const undos = this.#summaryAbout(followUp, user);
+      return undos !== undefined && context.csn < lastOfOthers(undos, tabOf(id, first));
+    });
   }
 
   /** The summary, if one of its deleted rows may have been about this request. */
@@ -116,7 +124,7 @@ export class FirstIds {
 
   /** Call this for each commit. It does no harm to pass one again. */
   note(entry: CommitEntry): void {
-    for (const verdict of rowsFor(entry)) this.#remember(verdict, entry);
+    for (const verdict of rowsFor(entry, this.#all)) this.#remember(verdict, entry);
     // Its author may have redone the update before learning that the undo has changed nothing.
     if (this.#repeatsAnotherUndo(entry)) this.#remember(nothingToUndo(entry.id), entry);
   }
@@ -124,16 +132,23 @@ export class FirstIds {
   /** A second copy of the same undo doesn't count, because its author can still take it back. */
   #repeatsAnotherUndo(entry: CommitEntry): boolean {
     const { id, csn, user, outcome, body } = entry;
-    if (body?.needs?.undoes === undefined || body.formerly !== undefined) return false;
+    if (body?.needs?.undoes === undefined) return false;
     if (outcome.kind === 'rejected' || !isEmpty(entry)) return false;
     const isEarlier = (identity: Identity): boolean =>
       (this.#recordOf(identity, user)?.csn ?? csn) < csn;
+    if (body.formerly !== undefined) {
+      // The first copy of a reissued undo may have no row, so only `by` shows that it was another.
+      const [oldest] = identitiesOf(body.needs).filter(isEarlier)
+        .flatMap((identity) => rowIn(this.#all, identity, user) ?? [])
+        .sort((a, b) => a.csn - b.csn);
+      return oldest?.by !== undefined && oldest.by !== markOf(body.formerly, body.at);
+    }
     const copies = [id, standInFor(id)].map((first) => ({ first, at: body.at, name: body.name }));
     return identitiesOf(body.needs).some(isEarlier) && !copies.some(isEarlier);
   }
 
   #remember({ identity, outcome }: Verdict, { id, csn, user, body }: CommitEntry): void {
-    const { first, at: madeAt } = identity;
+    const { first, at: madeAt, mark } = identity;
     // The row outlasts an erased history, so it leaves out the details of a rejection.
     const told = outcome.kind === 'rejected' ? { kind: outcome.kind, code: outcome.code } : outcome;
     const { key, row } = outcomeEffect(rowIdOf(identity, user), { csn, outcome: told });
@@ -141,7 +156,8 @@ export class FirstIds {
     if (list.has(key) || this.#tables.row(OUTCOME_TABLE, key) !== undefined) return;
     if (csn <= (this.#summaryAbout(identity, user)?.csn ?? 0)) return;
     const ofUndo = list === this.#undoRows && { tab: tabOf(id, body?.formerly) };
-    const remembered = { ...row, csn, first, madeAt, user, ...ofUndo };
+    const marks = mark !== undefined && body && { mark, by: markOf(body.formerly ?? id, body.at) };
+    const remembered = { ...row, csn, first, madeAt, user, ...ofUndo, ...marks };
     this.#replicas.add(first.replica);
     list.set(key, remembered);
     this.#unwritten.set(key, remembered);
@@ -192,7 +208,7 @@ export class FirstIds {
 /** True if these rows recognize another copy of the update, or if the ledger does that. */
 export function hasFirstIdIn(rows: Pick<Tables, 'row'>, entry: CommitEntry): boolean {
   const { user } = entry;
-  return rowsFor(entry).every(({ identity }) => {
+  return rowsFor(entry, rows).every(({ identity }) => {
     if (outcomeIn(rows, rowIdOf(identity, user)) !== undefined) return true;
     // reason: `#forget` writes these fields.
     const summary = rows.row(OUTCOME_TABLE, summaryKey(identity.first.replica, user)) as Summary;
@@ -201,11 +217,21 @@ export function hasFirstIdIn(rows: Pick<Tables, 'row'>, entry: CommitEntry): boo
 }
 
 /** One for each row that the commit needs. */
-function rowsFor(entry: CommitEntry): Verdict[] {
-  const { body, outcome } = entry;
-  if (body?.formerly === undefined) return verdictsOf(entry);
+function rowsFor(entry: CommitEntry, rows: Pick<Tables, 'row'>): Verdict[] {
+  const { body, outcome, user } = entry;
+  const verdicts = verdictsOf(entry, (identity) =>
+    !fits(identity, rowIn(rows, identity, user)?.mark));
+  if (body?.formerly === undefined) return verdicts;
   const identity = { first: body.formerly, at: body.at, name: body.name };
-  return [{ identity, outcome }, ...verdictsOf(entry)];
+  return [{ identity, outcome }, ...verdicts];
+}
+
+function rowIn(
+  rows: Pick<Tables, 'row'>, identity: Identity, user: string | null,
+): Remembered | undefined {
+  const key = keyText(updateKey(rowIdOf(identity, user)));
+  // reason: `#remember` writes these fields.
+  return rows.row(OUTCOME_TABLE, key) as Remembered | undefined;
 }
 
 /** Both ids count, because a reissue gives several tabs one id, and copies share a first id. */

@@ -10,7 +10,7 @@
  */
 import { decodeEntry, encodeEntry, updateKey } from '@oxbow/sdk/protocol';
 import type { CommitEntry, Outcome, ReplicaId, Update, UpdateId } from '@oxbow/sdk/protocol';
-import { identitiesOf, verdictsOf, type Identity } from './follow-ups.js';
+import { fits, identitiesOf, verdictsOf, type Identity } from './follow-ups.js';
 
 /** How many updates are remembered. Older ones are left to first-ids.ts. */
 const SETTLED_MAX = 10_000;
@@ -32,6 +32,8 @@ interface Settled {
    * arguments of the update in memory.
    */
   readonly outcome: Outcome | string;
+  /** See `Identity.mark`. */
+  readonly mark: string | undefined;
 }
 
 export interface ReissuedConfig {
@@ -70,7 +72,7 @@ export class Reissued {
     if (first !== undefined) this.#settled.put(updateKey(first), entry);
     else this.#originals?.put(updateKey(id), entry);
     for (const { identity, outcome } of verdictsOf(entry)) {
-      this.#settled.put(followUpKey(identity), entry, outcome);
+      this.#settled.put(followUpKey(identity), entry, outcome, identity.mark);
     }
   }
 
@@ -116,7 +118,8 @@ export class Reissued {
     const settled = this.#settled.of(updateKey(formerly ?? id)).find(isSame)
       ?? (formerly && this.#originalsOf(formerly).find(isSame));
     if (settled !== undefined) return told(settled);
-    const earlier = identitiesOf(needs).flatMap((one) => this.#settled.of(followUpKey(one)));
+    const earlier = identitiesOf(needs).flatMap((identity) =>
+      this.#settled.of(followUpKey(identity)).filter(({ mark }) => fits(identity, mark)));
     const first = earlier.find((one) => one.user === user);
     return first && told(first);
   }
@@ -152,16 +155,18 @@ class SettledById {
     return this.#byKey.get(key) ?? [];
   }
 
-  put(key: string, entry: CommitEntry, outcome = entry.outcome): void {
-    this.#byKey.set(key, [...this.of(key), settledBy(entry, outcome)].slice(-RIVALS_MAX));
+  put(key: string, entry: CommitEntry, outcome = entry.outcome, mark?: string): void {
+    this.#byKey.set(key, [...this.of(key), settledBy(entry, outcome, mark)].slice(-RIVALS_MAX));
     if (this.#byKey.size <= SETTLED_MAX) return;
     const [oldest] = this.#byKey.keys();
     if (oldest !== undefined) this.#byKey.delete(oldest);
   }
 }
 
-function settledBy({ csn, at, id, lamport, user, body }: CommitEntry, outcome: Outcome): Settled {
-  const settled = { id, user, name: body?.name, at: body?.at, outcome };
+function settledBy(
+  { csn, at, id, lamport, user, body }: CommitEntry, outcome: Outcome, mark: string | undefined,
+): Settled {
+  const settled = { id, user, name: body?.name, at: body?.at, outcome, mark };
   if (outcome.kind !== 'rejected' || outcome.detail === undefined) return settled;
   const text = encodeEntry({ csn, at, id, lamport, user, outcome, effects: [] });
   const { kind, code } = outcome;

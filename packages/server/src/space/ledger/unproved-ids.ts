@@ -14,6 +14,12 @@ const withVersion = ({ replica, seq }: UpdateId, version: string): UpdateId =>
 
 export const standInFor = (id: UpdateId): UpdateId => withVersion(id, 'u');
 
+/** The id for which this one stands in, or else the id itself. */
+export function claimedId(id: UpdateId): UpdateId {
+  const claimed = id.replica[14] === 'u' ? withVersion(id, '8') : id;
+  return isOfKey(claimed.replica) ? claimed : id;
+}
+
 /** The update with the stand-in for its first id, or the reverse. Undefined: it has neither. */
 export function twinOf(update: Update): Update | undefined {
   const { id, formerly: first = id } = update;
