@@ -327,6 +327,19 @@ test('a dead node cannot be removed while it has the only copy of a file', () =>
   expect([refusal(), cluster.holders(file)]).toEqual([undefined, 'ad']);
 });
 
+test('a node that stops while a removal waits does not let the only copy of a file go', () => {
+  const cluster = new Cluster();
+  cluster.file('only once', 'd');
+  cluster.link('d', false);
+  const replicator = cluster.replicator('a');
+  const [refusal] = cluster.answer((done) => {
+    replicator.mayRemove('d', false, done);
+    cluster.pass(copyLimits.tickMs / 2);
+    replicator.stop();
+  });
+  expect(refusal).toMatchObject({ code: 'node-not-empty', message: expect.stringContaining("'a' has not answered.") });
+});
+
 test('two nodes that each take the other for the only member both keep their copies', () => {
   const cluster = new Cluster();
   const file = cluster.file('between', 'a', 'b');

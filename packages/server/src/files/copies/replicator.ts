@@ -233,11 +233,14 @@ export class FileReplicator implements FileCopies, ReplicatorEvents {
     return { missing, stranded, lost, leaving, hasPartitions, isChecked: this.#rounds.isChecked };
   }
 
-  /** Asks all nodes that are linked. */
+  /**
+   * Asks this node and all that are linked. Once this node has stopped, it is listed without a
+   * status, because an empty list would mean that no node lacks a file.
+   */
   statusOfAll(done: (nodes: readonly NodeCopies[]) => void): void {
     const { name, engine } = this.#around;
-    const linked = (engine.nodes ?? [name]).filter((node) => this.isLinked(node));
-    allDone<string, NodeCopies>(linked, (node, next) => {
+    const asked = (engine.nodes ?? [name]).filter((node) => node === name || this.isLinked(node));
+    allDone<string, NodeCopies>(asked, (node, next) => {
       this.#questions.ask(node, { kind: 'status' }, ({ status }) => next({ node, status }));
     }, done);
   }
