@@ -1,6 +1,7 @@
 /** Gives small histories to the checks, to see what they refuse and what they excuse. */
 import { describe, expect, test } from 'vitest';
 import type { CommitEntry, Effect, ReplicaId, SpaceId, UpdateId } from '@oxbow/sdk/protocol';
+import type { Store } from '../../packages/sdk/src/drivers/storage/storage.js';
 import { updateRecordKey } from '../../packages/sdk/src/replica/disk/store-keys.js';
 import { EventCounter } from '../checkers/history.js';
 import { AccessChecks } from './checks/access.js';
@@ -338,6 +339,40 @@ describe('the disk of a profile that saves an update after one second', () => {
 
   test('was not behind because of a commit of another profile', () => {
     expect(wasBehind('other', 500)).toBe(false);
+  });
+});
+
+describe('the disk of a profile that is full when a tab first writes', () => {
+  function hasFailedForLong(afterFiveSeconds: (disk: ProfileDisk, store: Store) => void): boolean {
+    const random = new Random(1);
+    const world = new World(random, false);
+    const faults = { meanMs: 1, slow: 0, tears: false, broken: 0 };
+    const disk = new ProfileDisk('ann', world, { random, faults });
+    const tab = new Process(world, 'tab', 0);
+    tab.start();
+    disk.isFull = true;
+    disk.storageFor(tab).open((opened) => {
+      if (!opened.ok) throw opened.error;
+      opened.value.write([], () => undefined);
+      world.after(5_000, () => afterFiveSeconds(disk, opened.value));
+    });
+    world.run(11_000);
+    return disk.hasFailedForLong;
+  }
+
+  test('has failed for long if no write succeeds for ten seconds', () => {
+    expect(hasFailedForLong((_, store) => store.write([], () => undefined))).toBe(true);
+  });
+
+  test('has not failed for long if a write succeeds in time', () => {
+    expect(hasFailedForLong((disk, store) => {
+      disk.isFull = false;
+      store.write([], () => undefined);
+    })).toBe(false);
+  });
+
+  test('has not failed for long if the user leaves the page before', () => {
+    expect(hasFailedForLong((_, store) => store.leave?.())).toBe(false);
   });
 });
 

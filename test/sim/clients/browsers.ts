@@ -18,9 +18,9 @@ import { ProfileDisk } from './profile-disk.js';
 import { askedIn, everAskedIn, firstIdIn, madeIn, SimTab, tooOldIn, type Profile } from './sim-tab.js';
 
 /**
- * The longest time for which a disk is full. It is short, so that no update is sent before it is
- * saved (limits.unsavedLeaveMs). Otherwise a crash could make a tab forget an update that was sent,
- * and use its id again.
+ * The longest time for which a disk is full at once. It is short, so that updates are rarely sent
+ * before they are saved (limits.unsavedLeaveMs), which excuses a change of the profile's id. That
+ * still happens if the disk is full again each time that a tab tries to write.
  */
 const FULL_MS_MAX = 3_000;
 /** After this time, all tabs of a profile know which of them writes to the store. */

@@ -10,7 +10,7 @@ import type { WitnessPlace } from '../../../packages/sdk/src/drivers/storage/wit
 import type {
   Collection, Done, KeyRange, Storage, Store, StoreOp,
 } from '../../../packages/sdk/src/drivers/storage/storage.js';
-import { storeRenewalsMax } from '../../../packages/sdk/src/protocol/data/limits.js';
+import { storeRenewalsMax, unsavedLeaveMs } from '../../../packages/sdk/src/protocol/data/limits.js';
 import { spaceRange, type Records } from '../../../packages/sdk/src/replica/disk/store-keys.js';
 import { Violation, type Truth } from '../checks/checkers.js';
 import { diskDelayMs, type DiskFaults } from '../world/disk.js';
@@ -29,6 +29,8 @@ export class ProfileDisk {
   readonly #faults: Faults;
   /** True while there is no room for more data. */
   isFull = false;
+  /** True once an open tab has failed to write for so long that it may send its updates unsaved. */
+  hasFailedForLong = false;
   /** True when the faults of the run are over. From then on, no write fails. */
   isSound = false;
   /**
@@ -186,6 +188,18 @@ export class ProfileDisk {
     let vanished = meetWitness();
     let onLost: Store['onLost'];
     const isLost = (): boolean => generation !== this.#generation;
+    let failingSinceMs: number | undefined;
+    const noteAnswer = (error: OxbowError | undefined): void => {
+      if (error?.code !== 'store-full' && error?.code !== 'store-failed') failingSinceMs = undefined;
+      else if (failingSinceMs === undefined) {
+        const sinceMs = this.#world.now;
+        failingSinceMs = sinceMs;
+        this.#world.after(unsavedLeaveMs, () => {
+          const isOpen = tab.isAlive && this.#stores.has(store);
+          if (isOpen && failingSinceMs === sinceMs) this.hasFailedForLong = true;
+        });
+      }
+    };
     const store: Store = {
       kind: 'simulated',
       fresh: false,
@@ -227,7 +241,10 @@ export class ProfileDisk {
           this.#leaderTab ??= store;
           if (this.#leaderTab !== store) throw new Violation('a tab writes no more after another has taken the store over', tab.name);
           this.#apply(ops);
-        }, () => done(error === undefined ? { ok: true, value: undefined } : { ok: false, error }));
+        }, () => {
+          noteAnswer(error);
+          done(error === undefined ? { ok: true, value: undefined } : { ok: false, error });
+        });
       },
       leave: () => { this.#stores.delete(store); },
       close: (done) => {

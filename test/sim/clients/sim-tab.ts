@@ -702,7 +702,8 @@ export class SimTab implements Viewer, Customer {
    */
   #hasSentUnsaved(space: string): boolean {
     const { profile: { disk }, setting: { swarm } } = this.#parts;
-    return swarm.browsers.isPhone === true && disk.wasBehind(space, this.#truthOf(space));
+    const maySendUnsaved = swarm.browsers.isPhone === true || disk.hasFailedForLong;
+    return maySendUnsaved && disk.wasBehind(space, this.#truthOf(space));
   }
 
   #trace(what: string): void {
