@@ -87,7 +87,9 @@ export class ProgramDisk implements Storage {
     for (const records of this.#data.values()) records.clear();
     this.#undo.length = 0;
     this.isWhole = false;
-    if (this.#open === undefined) return;
+    // A driver reports a loss only once, because nothing is there to delete until it has renewed
+    // the store. A second report would lead to a renewal that doesn't begin with an empty store.
+    if (this.#open === undefined || this.#isGone) return;
     this.#isGone = true;
     const store = this.#open;
     this.#later(() => store.onLost?.(lost()));
