@@ -13,9 +13,9 @@ import {
   decodeUpdate, OxbowError, profileOf, realHistory, updateKey,
   type ReplicaId, type SpaceId, type Update, type UpdateId,
 } from '../../protocol/index.js';
+import { withNeededNamed } from '../../replica/identity/naming.js';
 import { dated } from '../../replica/identity/reissue.js';
 import { isSameWish } from '../../replica/log/log.js';
-import { withNeededNamed } from '../../replica/space/built-on.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
 import { bringShown, holderOf, unsettledUpdates } from '../../replica/space/unsynced.js';
 import { mustHaveRoom } from '../../replica/space/writing.js';

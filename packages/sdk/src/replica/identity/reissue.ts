@@ -16,7 +16,7 @@ import type { LamportClock } from '../log/lamport-clock.js';
 import type { ChangeLog, Layers } from '../log/layers.js';
 import { LogEntry, type TentativeLog } from '../log/log.js';
 import type { Conflicts } from '../outcomes/conflict.js';
-import { originOf, withNeededNamed } from '../space/built-on.js';
+import { originOf, withNeededNamed } from './naming.js';
 import { isLost } from './own-commits.js';
 import type { OwnIds } from './own-ids.js';
 

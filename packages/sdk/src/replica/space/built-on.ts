@@ -8,8 +8,9 @@ import { needing } from '../../model/run/needs.js';
 import type { ReadSet } from '../../model/index.js';
 import { OxbowError, updateKey } from '../../protocol/index.js';
 import { explain } from '../../protocol/data/explain.js';
-import { awaitedMax, needsMax } from '../../protocol/data/limits.js';
-import type { Effect, Needs, ReplicaId, Update, UpdateId } from '../../protocol/index.js';
+import { needsMax } from '../../protocol/data/limits.js';
+import type { Effect, Needs, ReplicaId, UpdateId } from '../../protocol/index.js';
+import { originOf } from '../identity/naming.js';
 import type { LogEntry } from '../log/log.js';
 import { isWithin } from '../log/place.js';
 import type { Layers } from '../log/layers.js';
@@ -85,10 +86,6 @@ export interface Undone {
   readonly origin?: Needs['undone'];
 }
 
-/** What all copies of an update have in common, whichever ids they have now. */
-export const originOf = ({ firstId, update: { at } }: LogEntry): Needs['undone'] =>
-  ({ ...firstId, at });
-
 /**
  * Creates the list of updates that an update depends on. It is sent with the update. `undoes`: the
  * update to undo, which is always in the list. Errors: `too-many-needed`.
@@ -115,18 +112,4 @@ export function needsOf(
   const needs = { policy, seqs, undoes: undoes.id, undone };
   if (undoes.isNeeded) return needing(needs, undoes.id);
   return undoneAs && undoneAs.kind !== 'applied' ? { ...needs, undoneAs } : needs;
-}
-
-/**
- * `needs` names updates only by their present ids, which a copy may use too. So they are added to
- * `context.seen` with their times, and with their first ids if they were reissued.
- */
-export function withNeededNamed(
-  update: Update, needed: readonly Pick<Update, 'id' | 'at' | 'formerly'>[],
-): Update {
-  const named = needed.map(({ id, at, formerly }) => ({ ...id, at, formerly }));
-  if (named.length === 0) return update;
-  // The last ones go first, because a missing proof also counts for the numbers before it.
-  const seen = [...update.context.seen ?? [], ...named.reverse()].slice(0, awaitedMax);
-  return { ...update, context: { ...update.context, seen } };
 }

@@ -11,7 +11,7 @@ import type { LogEntry } from '../log/log.js';
 import { rowsAt } from '../log/overlay.js';
 import type { RecentEntry } from '../log/recent-log.js';
 import type { NoInverse, UndoRecord } from '../outcomes/undo.js';
-import { originOf } from './built-on.js';
+import { originOf } from '../identity/naming.js';
 import type { SpaceState } from './state.js';
 import { isInvertible, pendingInverse } from './taking-back.js';
 
