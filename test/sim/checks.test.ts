@@ -306,6 +306,33 @@ describe('an own update that is no longer pending, and has no commit under the i
   });
 });
 
+describe('a slow disk of a profile', () => {
+  test('counts as rewritten only after the tab has heard of the deletion and has written again', () => {
+    const random = new Random(1);
+    const world = new World(random, false);
+    const faults = { meanMs: 20, slow: 1, tears: false, broken: 0 };
+    const disk = new ProfileDisk('ann', world, { random, faults });
+    const tab = new Process(world, 'tab', 0);
+    tab.start();
+    const atEachStep: boolean[] = [];
+    disk.storageFor(tab).open((opened) => {
+      if (!opened.ok) throw opened.error;
+      const store = opened.value;
+      store.onLost = () => {
+        atEachStep.push(disk.isRewritten);
+        store.renew?.(() => {
+          atEachStep.push(disk.isRewritten);
+          store.write([], () => atEachStep.push(disk.isRewritten));
+        });
+      };
+      disk.delete(1);
+    });
+    world.run(600_000);
+    expect(atEachStep).toEqual([false, false, false]);
+    expect(disk.isRewritten).toBe(true);
+  });
+});
+
 describe('the disk of a profile that saves an update after one second', () => {
   function wasBehind(replica: string, chosenMs: number): boolean {
     const random = new Random(1);

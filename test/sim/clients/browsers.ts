@@ -27,7 +27,7 @@ const FULL_MS_MAX = 3_000;
 const SETTLED_LEADER_TAB_MS = 3_000;
 /**
  * If the store is deleted while tabs are open, a tab has written everything to a new one after this
- * time.
+ * time, unless the disk is slow.
  */
 const REWRITTEN_MS = 2_000;
 /** After this time, tabs that the user closes are really closed. */
@@ -387,8 +387,7 @@ export class Browsers implements Part {
       const isStill = leaderTab?.process.isAlive === true && leaderTab.isLeaderTab && leaderTab.canWrite;
       if (!isStill || !disk.mayBeDeleted) return;
       this.#setting.world.trace(`the disk of ${name} is deleted`);
-      disk.delete();
-      this.#setting.world.after(REWRITTEN_MS, () => { disk.isRewritten = true; });
+      disk.delete(REWRITTEN_MS);
     });
   }
 

@@ -33,11 +33,10 @@ export class ProfileDisk {
   hasFailedForLong = false;
   /** True when the faults of the run are over. From then on, no write fails. */
   isSound = false;
-  /**
-   * False from the moment when the store is deleted until a tab has surely written a new one. No
-   * other fault may happen then.
-   */
-  isRewritten = true;
+  /** True while the tabs still have time to react to a deletion. */
+  #isJustDeleted = false;
+  /** True if the disk has had work without a break from the last deletion to the last request. */
+  #isBusySinceDeletion = false;
   readonly #data = new Map<Collection, Map<string, string>>();
   /** Every id that this profile has ever had. A profile gets a new id when its store is new. */
   readonly #ids = new Set<string>();
@@ -62,6 +61,8 @@ export class ProfileDisk {
    */
   #holder: { readonly tab: Process; readonly store: Store } | undefined;
   #lastDoneAt = 0;
+  #queued = 0;
+  #lastAnsweredAt = -1;
   /** A tab that can neither open the store nor write to it. */
   cutOff: Process | undefined;
 
@@ -127,12 +128,28 @@ export class ProfileDisk {
     return this.isRewritten && !this.isFull && this.#deletions < storeRenewalsMax - 1;
   }
 
-  /** The user deletes the site's data while tabs are open. */
-  delete(): void {
-    this.isRewritten = false;
+  /**
+   * False from the moment when the store is deleted until a tab has surely written a new one. No
+   * other fault may happen then. Time alone does not tell, because the news of the deletion and
+   * each step of the rewrite wait in the disk's queue, where one slow request can take seconds.
+   */
+  get isRewritten(): boolean {
+    return !this.#isJustDeleted && (!this.#isBusySinceDeletion || this.#isIdle);
+  }
+
+  /** A tab makes its next request at the moment of an answer, so that moment is not a break. */
+  get #isIdle(): boolean {
+    return this.#queued === 0 && this.#world.now > this.#lastAnsweredAt;
+  }
+
+  /** The user deletes the site's data while tabs are open. They get at least `graceMs` to react. */
+  delete(graceMs: number): void {
+    this.#isJustDeleted = true;
     this.#deletions += 1;
     this.#clear();
     for (const store of this.#stores) store.onLost?.(lost());
+    this.#isBusySinceDeletion = true;
+    this.#world.after(graceMs, () => { this.#isJustDeleted = false; });
   }
 
   /**
@@ -293,9 +310,15 @@ export class ProfileDisk {
   }
 
   #after(run: () => void): void {
+    if (this.#isIdle) this.#isBusySinceDeletion = false;
+    this.#queued += 1;
     const at = this.#world.now + diskDelayMs(this.#random, this.#faults);
     this.#lastDoneAt = Math.max(this.#lastDoneAt + 0.001, at);
-    this.#world.after(this.#lastDoneAt - this.#world.now, run);
+    this.#world.after(this.#lastDoneAt - this.#world.now, () => {
+      this.#queued -= 1;
+      this.#lastAnsweredAt = this.#world.now;
+      run();
+    });
   }
 
   #read(collection: Collection, range: KeyRange): readonly (readonly [string, string])[] {

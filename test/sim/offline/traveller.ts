@@ -79,9 +79,8 @@ export class Traveller implements Part {
     turmoil.every(DISK_FAULT_EVERY_MS, () => {
       if (!disk.mayBeDeleted || !this.#tabs.every(({ isRunning }) => isRunning)) return;
       world.trace('the disk of the traveller is deleted');
-      disk.delete();
+      disk.delete(REWRITTEN_MS);
       this.checks.deleted();
-      world.after(REWRITTEN_MS, () => { disk.isRewritten = true; });
     });
   }
 
