@@ -140,6 +140,39 @@ describe('replicas without a server', () => {
     }
   });
 
+  it('keep a connection for each id if one of them has got a new id since they first met', () => {
+    const world = new World();
+    const ann = world.member('ann');
+    const bob = world.member('bob');
+    world.connect(ann, bob);
+    const oldId = ann.machine.replica;
+    ann.add(1, 'copied');
+    ann.open('copied').insides.withhold();
+    for (const member of [ann, bob]) member.online();
+    world.pass(5);
+    // The first connection knows Ann by her old id, for which this space has no certificate.
+    for (const member of [ann, bob]) member.open('other');
+    world.pass(5);
+    for (const member of [ann, bob]) member.offline();
+    world.pass(3);
+    expect(ann.machine.replica).not.toBe(oldId);
+
+    world.connect(ann, bob);
+    for (const space of ['team', 'other']) {
+      ann.add(10, space);
+      bob.add(100, space);
+    }
+    world.settle();
+    expect([ann.total(), bob.total()]).toEqual([110, 110]);
+    expect([ann.total('tentative', 'other'), bob.total('tentative', 'other')]).toEqual([110, 110]);
+    expect(ann.peers.list).toEqual([
+      { replica: bob.machine.replica, user: 'bob', spaces: ['team', 'other'], whyBySpace: { copied: 'not-shared' } },
+    ]);
+
+    world.connect(ann, bob);
+    expect([ann.linkCount, bob.linkCount]).toEqual([2, 2]);
+  });
+
   it('are introduced again at once if one of them has lost its end of the connection', () => {
     const world = new World();
     const [ann, bob] = [world.member('ann'), world.member('bob')];

@@ -1,6 +1,6 @@
 /**
  * How a link between two replicas begins: both ends say `hello`, and prove by a signature that they
- * hold their keys. Of two links between the same replicas, one is kept.
+ * hold their keys. Of two links between the same two ids, one is kept.
  */
 import { CommitSender } from '../../../protocol/exchange/commit-sender.js';
 import {
@@ -166,10 +166,14 @@ export class Handshake {
     }
   }
 
+  /**
+   * A link from before we got a new id is no duplicate of a later one, because on each of them the
+   * other side accepts only the certificates for the id that we have proved there.
+   */
   #duplicatesOf(end: PeerEnd): readonly PeerEnd[] {
     const replica = profileOf(end.guest.replica);
-    return [...this.#ends.values()]
-      .filter((other) => other !== end && other.isMember && other.isLiveAs(replica));
+    return [...this.#ends.values()].filter((other) =>
+      other !== end && other.self === end.self && other.isMember && other.isLiveAs(replica));
   }
 
   /** A frame has arrived, so the link is alive. */

@@ -233,26 +233,40 @@ export class PeerMachine<A extends AppDefinition = AppDefinition> implements Pee
   get list(): readonly PeerStatus[] {
     const isListed = ({ isEstablished, isSilent, spares }: PeerEnd): boolean =>
       isEstablished && !isSilent && ![...spares].some(({ guest }) => this.#ends.has(guest.link));
-    return [...this.#ends.values()].filter(isListed).map((end) => {
-      const members = [...this.#spaces.keys()].flatMap((space) => end.memberOf(space) ?? []);
-      const { request: asks, stage: handOver } = this.#membership.handOverOf(end);
-      const reasons = [...this.#spaces].flatMap(([space, signed]) => {
-        if (!end.hasNamedSpaces || !this.#talks.isNeeded(end, space)) return [];
+    // A member has several links if we have got a new id since the first one opened.
+    const byPeer = new Map<ReplicaId | PeerEnd, readonly [PeerEnd, ...PeerEnd[]]>();
+    for (const end of [...this.#ends.values()].filter(isListed)) {
+      const peer = end.isMember ? end.guest.replica : end;
+      byPeer.set(peer, [end, ...byPeer.get(peer) ?? []]);
+    }
+    return [...byPeer.values()].map((ends) => this.#statusOf(ends));
+  }
+
+  /** `ends`: the links to one replica, the newest one first. */
+  #statusOf(ends: readonly [PeerEnd, ...PeerEnd[]]): PeerStatus {
+    const spaces = [...this.#spaces.keys()];
+    const [member] = spaces.flatMap((space) => ends.flatMap((end) => end.memberOf(space) ?? []));
+    const handOvers = ends.map((end) => this.#membership.handOverOf(end));
+    const reasons = [...this.#spaces].flatMap(([space, signed]) => {
+      const whys = ends.map((end) => {
+        if (!end.hasNamedSpaces || !this.#talks.isNeeded(end, space)) return undefined;
         const proof = this.#membership.proofFor(end, space);
-        const why = whySilent(end, signed, proof, this.#certificates)
+        return whySilent(end, signed, proof, this.#certificates)
           ?? this.#talks.withMember(end, space)?.why;
-        return why === undefined ? [] : [[space, why] as const];
       });
-      return {
-        replica: end.guest.replica,
-        user: this.#certificates.serverKeys.length > 0 ? members[0]?.user : undefined,
-        spaces: members.map(({ space }) => space)
-          .filter((space) => !this.#membership.isForbidden(space) && end.claims(space)),
-        why: reasons.flatMap(([, why]) => (why === 'not-shared' ? [] : why))[0],
-        whyBySpace: reasons.length > 0 ? Object.fromEntries(reasons) : undefined,
-        asks, handOver,
-      };
+      const [why] = whys;
+      return why === undefined || whys.includes(undefined) ? [] : [[space, why] as const];
     });
+    return {
+      replica: ends[0].guest.replica,
+      user: this.#certificates.serverKeys.length > 0 ? member?.user : undefined,
+      spaces: spaces.filter((space) => !this.#membership.isForbidden(space)
+        && ends.some((end) => end.memberOf(space) !== undefined && end.claims(space))),
+      why: reasons.flatMap(([, why]) => (why === 'not-shared' ? [] : why))[0],
+      whyBySpace: reasons.length > 0 ? Object.fromEntries(reasons) : undefined,
+      asks: handOvers.flatMap(({ request }) => request ?? [])[0],
+      handOver: handOvers.flatMap(({ stage }) => stage ?? [])[0],
+    };
   }
 
   isEstablished(link: LinkId): boolean {
