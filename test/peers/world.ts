@@ -15,7 +15,7 @@ import { isSigned, replicaOfKey, SigningKey } from '../../packages/server/src/dr
 import type { Certifier } from '../../packages/server/src/clients/certifier.js';
 import type { Claims } from '../../packages/server/src/clients/outputs.js';
 import { testCertifier } from '../../packages/server/src/group/testing/test-certifier.js';
-import { spaceOf, TestServer } from '../../packages/server/src/group/testing/test-server.js';
+import { FIRST_HISTORY, spaceOf, TestServer } from '../../packages/server/src/group/testing/test-server.js';
 import { Device, STEPS } from '../spaces/world.js';
 
 /** The keys of one profile: a new one for each replica id. */
@@ -230,7 +230,7 @@ export class World {
   readonly #held: (() => void)[] = [];
 
   constructor(more?: Partial<Certifier>, app?: AppDefinition, readonly deviceApp?: AppDefinition) {
-    this.server = new TestServer({ app, certifier: testCertifier(more) }).start();
+    this.server = new TestServer({ app, history: FIRST_HISTORY, certifier: testCertifier(more) }).start();
   }
 
   /** A replica that has met the server and left it again, with the space 'team' open. */

@@ -7,7 +7,7 @@ import {
 import type { CertificateMessage, PeerMessage } from '@oxbow/sdk/protocol';
 import { nodeLimits } from '../limits.js';
 import { keyNamed, replicaWith, testCertifier } from '../../group/testing/test-certifier.js';
-import { spaceOf, TestServer } from '../../group/testing/test-server.js';
+import { FIRST_HISTORY, spaceOf, TestServer } from '../../group/testing/test-server.js';
 import { ForwardedFlow } from './forwarded-flow.js';
 import { TestRouter } from './testing/test-router.js';
 
@@ -102,7 +102,7 @@ describe('the router of a node', () => {
   });
 
   it('lets each leader certify the client, and settle what it brings for others', () => {
-    const router = new TestRouter({ certifier: testCertifier() });
+    const router = new TestRouter({ certifier: testCertifier(), history: FIRST_HISTORY });
     const member = (user: string) => {
       const key = keyNamed(user);
       const replica = replicaWith(key);
@@ -138,7 +138,7 @@ describe('the router of a node', () => {
   });
 
   it('refuses no carried update whose certificate came before the welcome of a new leader', () => {
-    const router = new TestRouter({ certifier: testCertifier() });
+    const router = new TestRouter({ certifier: testCertifier(), history: FIRST_HISTORY });
     const space = spaceOf('a/1');
     const key = keyNamed('bob');
     const replica = replicaWith(key);
@@ -175,7 +175,7 @@ describe('the router of a node', () => {
   });
 
   it('passes on no update before the leader has the proofs of the keys that it may name', () => {
-    const router = new TestRouter({ certifier: testCertifier() });
+    const router = new TestRouter({ certifier: testCertifier(), history: FIRST_HISTORY });
     const space = spaceOf('a/1');
     const key = keyNamed('ann');
     const replica = replicaWith(key);

@@ -10,7 +10,7 @@ import type { Certifier } from '../../clients/certifier.js';
 import type { Claims } from '../../clients/outputs.js';
 import { keyNamed, replicaWith, testCertifier } from '../testing/test-certifier.js';
 import { membersApp } from '../testing/members-app.js';
-import { HISTORY, spaceOf, TestServer, type TestClient } from '../testing/test-server.js';
+import { FIRST_HISTORY, spaceOf, TestServer, type TestClient } from '../testing/test-server.js';
 
 const TEAM = spaceOf('team');
 const APP = 'test';
@@ -70,7 +70,7 @@ class Member {
 }
 
 const start = (more?: Partial<Certifier>): TestServer =>
-  new TestServer({ certifier: testCertifier(more) }).start();
+  new TestServer({ history: FIRST_HISTORY, certifier: testCertifier(more) }).start();
 
 const as = (role: string, more = ''): Partial<Claims> => ({ payload: JSON.stringify({ role, more }) });
 
@@ -196,7 +196,7 @@ describe('a server that certifies replicas', () => {
     const commits = ann.heard.find((message) => message.kind === 'signed-commits');
     const [{ text, signature } = { text: '', signature: '' }] = commits?.entries ?? [];
     const key = keyNamed('server').publicKey;
-    const place = { app: APP, space: TEAM, history: HISTORY };
+    const place = { app: APP, space: TEAM, history: FIRST_HISTORY };
     expect(isSigned({ key, text: signableCommit(place, text), signature })).toBe(true);
     expect(ann.client.entries('team')).toMatchObject([{ csn: 1, user: 'ann', body: { name: 'add' } }]);
   });
@@ -279,7 +279,7 @@ describe('a server that certifies replicas', () => {
   });
 
   it('never lets an update write to the map of the partitions, whatever the author may do', () => {
-    const server = new TestServer({ certifier: testCertifier(), isOfGroup: true }).start();
+    const server = new TestServer({ history: FIRST_HISTORY, certifier: testCertifier(), isOfGroup: true }).start();
     const [ann, bob] = [new Member(server, 'ann'), new Member(server, 'bob')];
     bob.carry(ann, ann.signed(ann.client.update('give', { to: MAP_SPACE, amount: 1 })));
     expect(bob.client.entries('team')).toMatchObject([{ outcome: { code: 'forbidden' } }]);
@@ -406,7 +406,7 @@ describe('a server that certifies replicas', () => {
   });
 
   it('recognizes a carried update long after its author has sent it under a new id, also after a restart', () => {
-    let server = new TestServer({ certifier: testCertifier(), limits: { keptEntriesMax: 8 } }).start();
+    let server = new TestServer({ history: FIRST_HISTORY, certifier: testCertifier(), limits: { keptEntriesMax: 8 } }).start();
     const [former, ann] = [new Member(server, 'ann'), new Member(server, 'ann', {}, keyNamed('next'))];
     const update = former.add(1, { at: 77 });
     ann.say(former.certificate);
@@ -565,7 +565,7 @@ describe('certificates with the right ask', () => {
 
   function team(more: Claims['spaces'] = {}) {
     const certifier = testCertifier();
-    const server = new TestServer({ certifier, app: membersApp }).start();
+    const server = new TestServer({ history: FIRST_HISTORY, certifier, app: membersApp }).start();
     const boss = new Member(server, 'boss');
     const setAnn = (right?: string): void => {
       boss.client.bring('team', boss.client.update('member', { site: 'team', user: 'ann', ...(right && { right }) }));

@@ -31,6 +31,8 @@ import { testApp } from './test-app.js';
 import { TestStore } from './test-store.js';
 
 export const HISTORY = 'history-1';
+/** The history of a server that was never restored, so no update can have run before. */
+export const FIRST_HISTORY = `${HISTORY}-first`;
 // reason: any text can be an id in a test.
 export const replicaOf = (name: string): ReplicaId => name as ReplicaId;
 // reason: any text can be an id in a test.
@@ -97,6 +99,7 @@ export class TestServer {
   readonly #app: AppDefinition;
   readonly #segmentBytes: number;
   readonly #isOfGroup: boolean;
+  readonly #history: string;
   readonly #certifier: Certifier | undefined;
 
   constructor(options: {
@@ -113,13 +116,14 @@ export class TestServer {
     this.#app = options.app ?? testApp;
     this.#segmentBytes = options.segmentBytes ?? 4 * 1024 * 1024;
     this.#isOfGroup = options.isOfGroup === true;
+    this.#history = options.history ?? HISTORY;
     this.#certifier = options.certifier;
     this.disk = options.disk ?? new MemorySegments();
     this.store = options.store ?? new TestStore();
     this.log = this.#newLog();
     this.machine = new GroupMachine(
       {
-        app: this.#app, history: options.history ?? HISTORY, appliedSlot: this.store.appliedSlot,
+        app: this.#app, history: this.#history, appliedSlot: this.store.appliedSlot,
         dev: options.dev ?? false,
         utf8: {
           encode: (text) => new TextEncoder().encode(text),
@@ -178,7 +182,7 @@ export class TestServer {
   restarted(): TestServer {
     const next = new TestServer({
       limits: this.limits, disk: this.disk, store: this.store, segmentBytes: this.#segmentBytes,
-      isOfGroup: this.#isOfGroup, certifier: this.#certifier, app: this.#app,
+      isOfGroup: this.#isOfGroup, certifier: this.#certifier, app: this.#app, history: this.#history,
     });
     for (const space of this.foreign) next.foreign.add(space);
     next.now = this.now;

@@ -10,7 +10,7 @@ import type { Certifier } from '../../certifier.js';
 import { nodeLimits, type NodeLimits } from '../../limits.js';
 import type { Claims, LinkId, Refusal } from '../../outputs.js';
 import { testApp } from '../../../group/testing/test-app.js';
-import { replicaOf, TestClient, TestServer, verdictOn } from '../../../group/testing/test-server.js';
+import { HISTORY, replicaOf, TestClient, TestServer, verdictOn } from '../../../group/testing/test-server.js';
 import type { ClientSide } from '../../../group/testing/test-server.js';
 import { Router } from '../router.js';
 import type { ForwardedId } from '../outputs.js';
@@ -54,11 +54,11 @@ export class TestRouter implements ClientSide {
   #inputs: (() => void)[] = [];
   #nextLink = 1_000;
 
-  constructor({ certifier, limits, app = testApp }: {
-    certifier?: Certifier; limits?: Partial<NodeLimits>; app?: AppDefinition;
+  constructor({ certifier, limits, history = HISTORY, app = testApp }: {
+    certifier?: Certifier; limits?: Partial<NodeLimits>; history?: string; app?: AppDefinition;
   } = {}) {
     this.limits = { ...nodeLimits, ...limits };
-    this.servers = new Map([1, 2].map((group) => [group, new TestServer({ app, certifier }).start()]));
+    this.servers = new Map([1, 2].map((group) => [group, new TestServer({ app, certifier, history }).start()]));
     const groupOf = (space: string): number =>
       this.moved.get(space) ?? (space.startsWith('a') ? 1 : 2);
     const isCutOff = (): boolean => this.isCutOff;
