@@ -34,7 +34,7 @@ export const SET_BACK_BUGS: readonly PlantedBug[] = [
     what: 'a server that began without data takes itself for a restored one',
     breaks: KEEPS, home,
     file: 'packages/server/src/space/ledger/history-ids.ts',
-    find: 'if (ours.endsWith(FIRST)) return false;',
+    find: 'if (isFirstHistory(ours)) return false;',
     put: '',
   },
   {

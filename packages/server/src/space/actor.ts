@@ -47,7 +47,7 @@ import { startEffects } from './running/old-pages.js';
 import { Outcomes, OUTCOMES } from './ledger/outcomes.js';
 import { LoadedRows, type LoadedSpace } from './store/loaded-rows.js';
 import { PART } from './store/part-entry.js';
-import { hasUndone } from './ledger/history-ids.js';
+import { hasUndone, isFirstHistory } from './ledger/history-ids.js';
 import { RecoveredRow } from './ledger/recovered.js';
 import { Repeats } from './ledger/repeats.js';
 import { AwaitedPeers, PEERS_MS, PEERS_RETRY_MS, TYPISTS_MS } from './shown/awaited-peers.js';
@@ -149,6 +149,7 @@ interface Plan extends Draft {
   readonly parts: readonly PartDraft[];
   /** False: the commits are too large, so the update is rejected. */
   readonly isWhole: boolean;
+  readonly mayBeRerun: boolean;
 }
 
 export class SpaceActor {
@@ -314,7 +315,7 @@ export class SpaceActor {
     this.#maybeReport(decision);
 
     // 3. Plan: give the commits their numbers and times, and check their size.
-    const plan = this.#plan(update, author.user, decision, now);
+    const plan = this.#plan(update, author, decision, now);
 
     // 4. Commit: change the rows in memory. Clients hear of that only after `chosen`.
     const { entry, chars, steps, parts } = this.#commit(plan);
@@ -322,7 +323,8 @@ export class SpaceActor {
   }
 
   /** Prepares the commits of an update. All steps that can fail are here. */
-  #plan(update: Update, user: string | null, decision: Decided, now: number): Plan {
+  #plan(update: Update, author: Author, decision: Decided, now: number): Plan {
+    const { user } = author;
     const time = this.#timeOf(now, decision.serverNow);
     const drafts = this.#draftParts(update.id, decision, time);
     const told = toldOf(update, this.#config.app, decision);
@@ -334,17 +336,29 @@ export class SpaceActor {
     // With `...fitting` in the result, an update took a sixth more processor time.
     const { entry: made, chars, isWhole } =
       fitting({ entry, update }, this.#config.app, drafts, elsewhere);
-    return { entry: made, chars, isWhole, update, user, steps, parts: isWhole ? drafts : [] };
+    return {
+      entry: made, chars, isWhole, update, user, steps, parts: isWhole ? drafts : [],
+      mayBeRerun: this.#mayBeRerun(update, author),
+    };
   }
 
-  #commit({ entry, chars, steps, update, user, parts: drafts }: Plan): Executed {
+  /**
+   * An update from before its author's first commit names no history, so a peer can still bring it
+   * under its old ID after a restore has taken its commit away.
+   */
+  #mayBeRerun({ context }: Update, { isCertified }: Author): boolean {
+    const { history = '' } = this.#config;
+    return isCertified === true && context.csn === 0 && !isFirstHistory(history);
+  }
+
+  #commit({ entry, chars, steps, update, user, parts: drafts, mayBeRerun }: Plan): Executed {
     const parts = drafts.map((draft) =>
       ({ actor: draft.actor, ...draft.actor.#executedOwn(draft) }));
-    const executed = this.#executed({ entry, chars, steps }, update, user);
+    const executed = this.#executed({ entry, chars, steps }, update, user, mayBeRerun);
     return parts.length === 0 ? executed : { ...executed, parts };
   }
 
-  #executed(done: Executed, update: Stamped, user: string | null): Executed {
+  #executed(done: Executed, update: Stamped, user: string | null, mayBeRerun = false): Executed {
     const { entry } = done;
     invariant(entry.csn === this.nextCsn, 'a space does not change between a plan and its commit');
     invariant(entry.at >= this.#head.at, 'the times of commits never go back');
@@ -360,7 +374,7 @@ export class SpaceActor {
     this.#ledger.execute(update, user);
     this.#refusals.note(entry);
     this.#repeats.note(entry);
-    this.#outcomes.note(entry, done.chars);
+    this.#outcomes.note(entry, done.chars, mayBeRerun);
     this.#inFlight.push(entry);
     if (mayReturn(entry)) this.#returningCsn = entry.csn;
     else this.#isMirrored ||= isMirrored(entry);
@@ -475,7 +489,7 @@ export class SpaceActor {
     if (ran.missing !== undefined) return { kind: 'spaces-missing', spaces: ran.missing };
     const decision = this.#review.of(update, author, ran, now);
     const { here = [], elsewhere: used = new Map<SpaceId, PartElsewhere>() } = decision;
-    const plan = this.#plan(update, author.user, decision, now);
+    const plan = this.#plan(update, author, decision, now);
     const parts = plan.isWhole ? used : withoutEffects(used);
     return {
       csn: plan.entry.csn, here: [this.space, ...here], elsewhere: parts,

@@ -89,8 +89,8 @@ export function rolledBack(restored: Restored): RolledBack {
     const record = recordOf(entry, restored.lostUpTo);
     if (!isGone(id)) {
       if (!isKept(id)) doubtful++;
-      // A file can bring a lost update back under its old id, so that its number looks kept. The
-      // server stores the outcome of such an update with its time, until the author has seen it.
+      // A file or a peer can bring a lost update back under its old id, so that its number looks
+      // kept. The server stores its outcome with its time, until the author has seen it.
       const stored = tables && outcomeIn(tables, id);
       if (record === undefined || stored === undefined) continue;
       if (stored.outcome.kind === 'rejected') records.push(record);

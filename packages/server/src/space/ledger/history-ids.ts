@@ -21,10 +21,11 @@ const UNMARKED_CHARS = 28;
 const DATED = /^([0-9a-f]{8})-([0-9a-f]{4})-7/u;
 
 export const firstHistory = (id: string): string => id + FIRST;
+export const isFirstHistory = (history: string): boolean => history.endsWith(FIRST);
 
 /** False if nobody can have meant the history `ours` to replace `theirs`. */
 export function mayReplace(ours: string, theirs: string, now: number): boolean {
-  if (ours.endsWith(FIRST)) return false;
+  if (isFirstHistory(ours)) return false;
   const [oursMs, theirsMs] = [begunMs(ours), begunMs(theirs)];
   if (oursMs === undefined || theirsMs === undefined) return true;
   // A date in the future comes from a wrong clock, and no new history could ever overtake it.
@@ -64,7 +65,7 @@ export const hasUndone = (ours: string, theirs: string): boolean =>
 function undoneBeforeMs(history: string): number {
   const [, since] = SINCE.exec(history) ?? [];
   if (since !== undefined) return Number.parseInt(since, 36);
-  return isRecoveringHistory(history) || history.endsWith(FIRST) ? 0 : begunMs(history) ?? 0;
+  return isRecoveringHistory(history) || isFirstHistory(history) ? 0 : begunMs(history) ?? 0;
 }
 
 export const holdsNewWork = (history: string): boolean => history.endsWith(recoveringHistory(HELD));

@@ -107,7 +107,8 @@ export class Outcomes {
   #chars = 0;
   /** Set until `#noteEarlierTimes` has run. */
   #present: OutcomesConfig['present'];
-  #hasNewTime = false;
+  /** True if a planned row can't be worked out from the commits again after a restart. */
+  #hasUrgentRow = false;
 
   constructor({ tables, bounds, entries, csn, isAnothers, present }: OutcomesConfig) {
     this.#isAnothers = isAnothers;
@@ -165,8 +166,8 @@ export class Outcomes {
    */
   standingOf(id: UpdateId, neededBy?: Update): Standing {
     const settled = outcomeIn(this.#tables, id);
-    // A row with the result `applied` belongs to an update that was imported from a file. Another
-    // update may have the same id.
+    // A row with the result `applied` belongs to an update that was brought by a file or a peer.
+    // Another update may have the same id.
     if (settled !== undefined && settled.outcome.kind !== 'applied') {
       return standingWith(id, settled.outcome, neededBy?.needs);
     }
@@ -186,12 +187,16 @@ export class Outcomes {
    */
   get isDue(): boolean {
     const { keptEntriesMax, keptCharsMax } = this.#bounds;
-    return this.#hasNewTime
+    return this.#hasUrgentRow
       || this.#entries * 2 >= keptEntriesMax || this.#chars * 4 >= keptCharsMax;
   }
 
-  /** Call this for each executed update. `chars` is the length of its commit as text. */
-  note(entry: CommitEntry, chars: number): void {
+  /**
+   * Call this for each executed update. `chars` is the length of its commit as text. If the update
+   * `mayBeRerun`, its author may have been shown another result in a lost history, and learns from
+   * the row that this is not the same run (the SDK's rolled-back.ts).
+   */
+  note(entry: CommitEntry, chars: number, mayBeRerun = false): void {
     const { id, csn, user, outcome, body } = entry;
     // Do not count the commits that write results. Otherwise they would cause further ones for
     // ever.
@@ -205,9 +210,10 @@ export class Outcomes {
     this.firstIds.note(entry);
     // This update may have been imported from a file, and its author may have lost it and used the
     // same id for another update. The time in the row tells which of the two it is about.
-    const madeAt = body?.rescued === true ? body.at : undefined;
+    const madeAt = body?.rescued === true || mayBeRerun ? body?.at : undefined;
     if (outcome.kind === 'applied' && madeAt === undefined) return;
     this.#keep(id, { csn, outcome, madeAt });
+    this.#hasUrgentRow ||= mayBeRerun;
   }
 
   /** The highest first number among the reissued updates of a replica. */
@@ -223,7 +229,7 @@ export class Outcomes {
     const { id: { replica }, csn, body, madeAt = body?.at ?? 0 } = entry;
     if (replica === SERVER_REPLICA || !isLaterTime(previous, madeAt)) return;
     this.#raise(latestTimeKey(replica), 'madeAt', previous, csn);
-    this.#hasNewTime ||= this.#unwrittenMaxima.has(latestTimeKey(replica));
+    this.#hasUrgentRow ||= this.#unwrittenMaxima.has(latestTimeKey(replica));
   }
 
   /** An older version may have made the stored commits. Reading them would slow down opening. */
@@ -295,7 +301,7 @@ export class Outcomes {
     this.#coverage = { ...this.#coverage, through: next === undefined ? csn : next.csn - 1 };
     this.#entries = 0;
     this.#chars = 0;
-    this.#hasNewTime = false;
+    this.#hasUrgentRow = false;
     return [...effects, coverageEffect(this.#coverage)];
   }
 
