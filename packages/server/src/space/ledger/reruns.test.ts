@@ -24,7 +24,8 @@ const update: Update = {
 
 /** Returns the outcome that is stored along with the update's commit, and so survives a crash. */
 function storedOutcome(history: string, broughtBy: 'peer' | 'author') {
-  const actor = new SpaceActor(spaceOf('team'), { app: testApp, code: new AppCode(), limits, history });
+  const config = { app: testApp, code: new AppCode(), limits, history };
+  const actor = new SpaceActor(spaceOf('team'), config, undefined);
   const author = { replica, user: 'ann', mayWrite: true, isCertified: broughtBy === 'peer' };
   expect(actor.intake(update, author, 10).kind).toBe('executed');
   const tables = new Tables(testApp);
