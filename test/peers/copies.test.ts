@@ -172,6 +172,41 @@ it('an imported update whose number a copy has used does not overwrite what was 
   expect(conflictsOf(desktop)).toEqual(['book too-late']);
 });
 
+describe('a peer who has seen the updates of a device, and those of its copy under new ids', () => {
+  function sceneWithBoth(copysUpdates: number) {
+    const { world, join, write, comeBack, ann, copy } = scene();
+    const bob = join('bob');
+    const desktop = join('ann', 'desktop');
+    write(ann, 'setMoney', { team: 1 }, 'other');
+    for (let i = 0; i < copysUpdates; i++) write(copy, 'setMoney', { team: 2 }, 'other');
+    world.connect(ann, desktop);
+    const file = unsyncedIn(spaceOf('other'), copy.open('other'));
+    assert(file);
+    takeUnsynced(file, desktop.open('other'));
+    world.pass(1);
+    world.connect(ann, bob);
+    world.connect(desktop, bob);
+    write(bob, 'setMoney', { team: 3 });
+    return { comeBack, ann, copy, bob };
+  }
+
+  it('gets a conflict if its edit from another home runs after only those of the copy', () => {
+    const { comeBack, ann, copy, bob } = sceneWithBoth(2);
+
+    comeBack(copy, bob, ann);
+
+    expect(conflictsOf(bob)).toEqual(['setMoney order']);
+  });
+
+  it('names only the last update of each, however many there are', () => {
+    const { bob } = sceneWithBoth(5);
+
+    const follows = bob.open('team').tentative.at(-1)?.order?.follows;
+
+    expect(follows?.map(({ seq }) => seq).sort()).toEqual([1, 5]);
+  });
+});
+
 it('without a copy, the server records nothing about the updates that peers have seen', () => {
   const { world, join, write, comeBack, ann } = scene();
   const bob = join('bob');

@@ -37,10 +37,12 @@ const SPARE_ARRIVALS = 1_024;
 export class PeerUpdates {
   readonly #pending: () => readonly Placed[];
   readonly #layersOf: (space: SpaceId) => Layers | undefined;
-  /** By space, and then by `laneOf`. Undefined: the logs must be read again. */
+  /** By space, and then by `#laneOf`. Undefined: the logs must be read again. */
   #heads: Map<SpaceId, Map<string, Head>> | undefined;
-  /** The last updates that have written to a table, by `tableIn` and then by `laneOf`. */
+  /** The last updates that have written to a table, by `tableIn` and then by `#laneOf`. */
   readonly #writers = new Map<string, Map<string, Placed>>();
+  /** The lanes of updates that have got new ids. */
+  readonly #lanes = new WeakMap<LogEntry, string>();
   /** The spaces of an update are known only after its first run, so it waits here until a write. */
   #arrived: Placed[] = [];
   /** Settled updates stay behind in `#heads`. After so many more arrivals, it is made anew. */
@@ -83,9 +85,9 @@ export class PeerUpdates {
       if (heads.length === 0) continue;
       const touched = space === made.home ? run : run.parts?.get(space);
       const writers = touched === undefined ? [] : this.#writersIn(space, touched) ?? heads;
-      for (const writer of writers) if (!isInContext(writer)) keepLast(used, writer);
+      for (const writer of writers) if (!isInContext(writer)) this.#keepLast(used, writer);
       for (const head of heads) {
-        if (head.home !== made.home && !isFollowed(head)) keepLast(seen, head);
+        if (head.home !== made.home && !isFollowed(head)) this.#keepLast(seen, head);
       }
     }
     const isUsed = ({ entry }: Placed, lane: string): boolean => used.get(lane)?.entry === entry;
@@ -98,13 +100,41 @@ export class PeerUpdates {
   /** Call it when the new update is in its log. */
   add(made: Placed): void {
     const { entry } = made;
-    for (const { space: home, replica, seq, ofPeer } of entry.update.order?.follows ?? []) {
-      if (ofPeer === undefined) continue;
-      for (const space of spacesOf(made)) {
-        const head = this.#heads?.get(space)?.get(laneOf(home, replica));
-        if (head?.entry.firstId.seq === seq) head.followedBy = entry;
+    for (const one of entry.update.order?.follows ?? []) {
+      if (one.ofPeer === undefined) continue;
+      for (const named of this.#layersOf(one.space)?.log.withFirstId(one) ?? []) {
+        const lane = this.#laneOf({ home: one.space, entry: named });
+        for (const space of spacesOf(made)) {
+          const head = this.#heads?.get(space)?.get(lane);
+          if (head?.entry === named && named.update.at === one.at) head.followedBy = entry;
+        }
       }
     }
+  }
+
+  /**
+   * A lane is a series of updates of which the last one stands for the others. Among updates that
+   * have got new ids, each run of consecutive first ids is a lane of its own, as in `Context.seen`,
+   * because a copy of their device may have given the same numbers to other updates.
+   */
+  #laneOf({ home, entry }: Placed): string {
+    const { id, formerly } = entry.update;
+    const ofReplica = laneOf(home, id.replica);
+    if (formerly === undefined) return ofReplica;
+    let lane = this.#lanes.get(entry);
+    for (let back = 1; lane === undefined; back++) {
+      const before = this.#layersOf(home)?.log.get({ ...id, seq: id.seq - back });
+      const isInRun = before?.firstId.replica === formerly.replica &&
+        before.firstId.seq === formerly.seq - back;
+      lane = isInRun ? this.#lanes.get(before) : `${ofReplica} ${id.seq - back}`;
+    }
+    this.#lanes.set(entry, lane);
+    return lane;
+  }
+
+  #keepLast(all: Map<string, Placed>, placed: Placed): void {
+    const lane = this.#laneOf(placed);
+    if (placed.entry.firstId.seq > (all.get(lane)?.entry.firstId.seq ?? 0)) all.set(lane, placed);
   }
 
   /**
@@ -169,7 +199,7 @@ export class PeerUpdates {
       this.#noteWrites(placed);
       for (const space of spacesOf(placed)) {
         const heads = all.get(space) ?? new Map<string, Head>();
-        all.set(space, heads.set(laneOf(placed.home, placed.entry.firstId.replica), { ...placed }));
+        all.set(space, heads.set(this.#laneOf(placed), { ...placed }));
       }
     }
     return all;
@@ -182,7 +212,7 @@ export class PeerUpdates {
       for (const table of new Set(effects.map((effect) => effect.table))) {
         const writers = this.#writers.get(tableIn(space, table)) ?? new Map<string, Placed>();
         this.#writers.set(tableIn(space, table), writers);
-        keepLast(writers, placed);
+        this.#keepLast(writers, placed);
       }
     }
   }
@@ -193,9 +223,3 @@ const tableIn = (space: SpaceId, table: string): string => `${space} ${table}`;
 /** An update that has left its log without a commit no longer stands for those before it. */
 const isFollowed = ({ followedBy }: Head): boolean =>
   followedBy !== undefined && (!followedBy.removed || followedBy.stage === 'committed');
-
-function keepLast(all: Map<string, Placed>, placed: Placed): void {
-  const { replica, seq } = placed.entry.firstId;
-  const lane = laneOf(placed.home, replica);
-  if (seq > (all.get(lane)?.entry.firstId.seq ?? 0)) all.set(lane, placed);
-}
