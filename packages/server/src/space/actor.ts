@@ -243,7 +243,7 @@ export class SpaceActor {
     });
     const [ledger, chosenCsn] = [this.#ledger, (): number => this.#chosenCsn];
     this.#repeats = new Repeats({
-      ledger, firstIds: this.#outcomes.firstIds,
+      space, ledger, firstIds: this.#outcomes.firstIds,
       reissuedSeq: (replica) => this.#outcomes.reissuedSeq(replica),
       stored: decoded,
       present,

@@ -181,6 +181,11 @@ describe('an undo whose commit is gone', () => {
     expect(send(server, 'a', [undoOf(6)])).toEqual([APPLIED, false]);
     expect(send(server, 'b', [undoOf(5)])).toEqual([IN_DOUBT, false]);
     const context = { csn: server.store.stored(TEAM)?.head.csn ?? 0, vector: {} };
+    const formerly = { replica: replicaOf('old'), seq: 1 };
+    expect(send(server, 'reissued', [{ ...undoOf(5), context, formerly }])).toEqual([IN_DOUBT, false]);
+    // A page that returns from the cache reissues its unsent updates without their first ids.
+    const ofPage = { ...context, spaces: { [TEAM]: 1 } };
+    expect(send(server, 'page', [{ ...undoOf(5), context: ofPage }])).toEqual([IN_DOUBT, false]);
     expect(send(server, 'c', [{ ...undoOf(5), context }])).toEqual([APPLIED, true]);
   }, 120_000);
 });

@@ -16,7 +16,7 @@
 import { keyText, OUTCOME_TABLE, outcomeEffect, outcomeIn, type Tables } from '@oxbow/sdk/model';
 import { checksum, isOfKey, updateKey } from '@oxbow/sdk/protocol';
 import type {
-  CommitEntry, Effect, KeyText, Outcome, ReplicaId, Row, Update, UpdateId,
+  CommitEntry, Effect, KeyText, Outcome, ReplicaId, Row, SpaceId, Update, UpdateId,
 } from '@oxbow/sdk/protocol';
 import {
   fits, identitiesOf, isEmpty, markOf, nothingToUndo, replacementOf, UNDO_PREFIX, verdictsOf,
@@ -102,15 +102,18 @@ export class FirstIds {
   }
 
   /** True if the update may be one of those whose rows were deleted, or replaced by one. */
-  mayHaveForgotten(update: Update, user: string | null): boolean {
+  mayHaveForgotten(update: Update, user: string | null, space: SpaceId): boolean {
     const { id, formerly: first = id, at, name, needs, context } = update;
     if (this.#summaryAbout({ first, at, name }, user) !== undefined) return true;
     const replacement = replacementOf(update);
     if (replacement !== undefined) return this.#summaryAbout(replacement, user) !== undefined;
-    // An author who has seen the result of the other undos really wants this one.
+    // An author who has seen the result of the other undos really wants this one. A reissue hides
+    // that, because it renews `csn`, and the first number may be that of another history.
+    const isReissued = (update.formerly ?? context.spaces?.[space]) !== undefined;
+    const seenCsn = isReissued ? 0 : context.csn;
     return identitiesOf(needs).some((followUp) => {
       const undos = this.#summaryAbout(followUp, user);
-      return undos !== undefined && context.csn < lastOfOthers(undos, tabOf(id, first));
+      return undos !== undefined && seenCsn < lastOfOthers(undos, tabOf(id, first));
     });
   }
 

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import type { CommitEntry, ReplicaId, Update } from '@oxbow/sdk/protocol';
 import { TRANSACT } from '@oxbow/sdk/several-spaces';
 import { nodeLimits } from '../../clients/limits.js';
+import { spaceOf } from '../../group/testing/test-server.js';
 import { tablesWithoutIndexes } from '../running/indexed-rows.js';
 import { FirstIds } from './first-ids.js';
 import { Ledger } from './ledger.js';
@@ -33,6 +34,7 @@ test.each<[string, string, Partial<Update>, string?]>([
   ['its first id belongs to another user', 'none', {}, 'bob'],
 ])('if %s, an earlier copy of an update is `%s`', (_, kind, changes, user = 'ann') => {
   const repeats = new Repeats({
+    space: spaceOf('team'),
     ledger: new Ledger([{ ...idOf('old', 3), user: 'ann', lamport: 3, madeAt: 7 }], nodeLimits),
     firstIds: new FirstIds(tablesWithoutIndexes()), reissuedSeq: () => 0,
     stored: [KEPT], present: () => [KEPT], firstKeptCsn: () => KEPT.csn,

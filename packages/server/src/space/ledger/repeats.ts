@@ -5,7 +5,9 @@
  * needs to know which of them has answered. See docs/internals/identity.md.
  */
 import { wasCommitted, type SeenUpdate } from '@oxbow/sdk/internal';
-import type { CommitEntry, Outcome, ReplicaId, Update, UpdateId } from '@oxbow/sdk/protocol';
+import type {
+  CommitEntry, Outcome, ReplicaId, SpaceId, Update, UpdateId,
+} from '@oxbow/sdk/protocol';
 import { TRANSACT } from '@oxbow/sdk/several-spaces';
 import type { FirstIds } from './first-ids.js';
 import { ALREADY_RETRIED, replacedBy, replacementOf } from './follow-ups.js';
@@ -20,6 +22,7 @@ export type Earlier =
   | { readonly kind: 'unsure' };
 
 export interface RepeatsParts extends Omit<ReissuedConfig, 'executedSeq'> {
+  readonly space: SpaceId;
   readonly ledger: Ledger;
   readonly firstIds: FirstIds;
   readonly reissuedSeq: (replica: ReplicaId) => number;
@@ -151,7 +154,7 @@ export class Repeats {
   }
 
   #mayBeRepeat(update: Update, user: string | null): boolean {
-    if (this.#parts.firstIds.mayHaveForgotten(update, user)) return true;
+    if (this.#parts.firstIds.mayHaveForgotten(update, user, this.#parts.space)) return true;
     const { formerly: first } = update;
     if (first === undefined || !this.#isUsed(first)) return false;
     if (hasWorkId(update) || this.#isRuledOutBySender(update)) return false;
