@@ -1,8 +1,9 @@
 /** What the retry of a lost update must know about the history that a plain restore has dropped. */
+import type { Space } from '@oxbow/sdk/node';
 import { expect, test } from 'vitest';
 import { awaitedMax } from '../../packages/sdk/src/protocol/data/limits.js';
 import { PATIENT, Stage } from '../stage/stage.js';
-import { app, valueIn } from './warehouse.js';
+import { app, valueIn, type App } from './warehouse.js';
 
 async function start() {
   const stage = await Stage.start(app, { server: { limits: { recoveryWaitMs: 0 } } });
@@ -34,6 +35,66 @@ test('a latecomer does not overwrite a retried correction whose author had seen 
   expect(await mistake.until('committed')).toMatchObject({ code: 'too-late' });
   expect(await valueIn(hers, 'valve')).toBe(34);
 });
+
+/** A restore loses Bob's correction of a value that he has seen only in Ann's bundle. */
+async function loseCorrection() {
+  const { stage, ann, hers, his, backup } = await start();
+  ann.goOffline();
+  const mistake = hers.mutate.measure(340);
+  await mistake.until('saved');
+  await stage.stop();
+  await his.importBundle(await hers.exportBundle());
+  const correction = his.mutate.measure(34);
+  await stage.restore(backup);
+  await correction.until('committed');
+  await stage.restore(backup);
+  await expect.poll(() => his.conflicts.length, PATIENT).toBe(1);
+  return { stage, ann, hers, his, mistake };
+}
+
+async function retryAfterRejections(space: Space<App>): Promise<void> {
+  const retry = (value: number) => space.conflicts.find((one) => one.name === 'measure')?.retry(value).until('committed');
+  expect(await retry(-1)).toMatchObject({ kind: 'rejected' });
+  expect(await retry(-2)).toMatchObject({ kind: 'rejected' });
+  expect(await retry(34)).toEqual({ kind: 'applied' });
+}
+
+test('an update from a bundle does not overwrite a correction whose first retries were rejected', async () => {
+  const { ann, hers, his, mistake } = await loseCorrection();
+  await retryAfterRejections(his);
+  ann.goOnline();
+
+  expect(await mistake.until('committed')).toMatchObject({ code: 'too-late' });
+  expect(await valueIn(hers, 'valve')).toBe(34);
+});
+
+test('a lost commit does not overwrite a correction whose first retries were rejected', async () => {
+  const { stage, hers, his, backup } = await start();
+  await hers.mutate.measure(340).until('committed');
+  await his.mutate.measure(34).until('committed');
+  await stage.restore(backup);
+  for (const space of [hers, his]) await expect.poll(() => space.conflicts.length, PATIENT).toBe(1);
+  await retryAfterRejections(his);
+
+  expect(await hers.conflicts[0]?.retry().until('committed')).toMatchObject({ code: 'too-late' });
+  expect(await valueIn(hers, 'valve')).toBe(34);
+});
+
+test('an author is warned if a retry follows more pending updates than it can name', async () => {
+  const { stage, his } = await loseCorrection();
+  for (let value = 0; value < awaitedMax; value++) {
+    const device = await stage.device(`guest-${value}`);
+    const space = await device.open('site');
+    await valueIn(space, 'tank');
+    device.goOffline();
+    await space.mutate.set({ id: 'tank', value }).until('saved');
+    await his.importBundle(await space.exportBundle());
+  }
+  await his.conflicts[0]?.retry().until('committed');
+
+  const warned = stage.reports.filter(({ error }) => error.code === 'updates-rolled-back');
+  expect(warned.map(({ user }) => user)).toEqual(['bob']);
+}, 120_000);
 
 test('a retry with other arguments is left to its author if a file has brought its original back long ago', async () => {
   const stage = await Stage.start(app, { server: { limits: { keptEntriesMax: 4 } } });

@@ -15,6 +15,10 @@ export const app = defineApp({
   mutations: {
     ...coordination.mutations,
     set: mutation({ args: unchecked<{ id: string; value: number }>(), apply: (tx, cell) => tx.cell.put(cell) }),
+    measure: mutation({
+      args: unchecked<number>(), check: (_tx, value) => value >= 0,
+      apply: (tx, value) => tx.cell.put({ id: 'valve', value }),
+    }),
     change: mutation({ args: unchecked<{ id: string; value: number }>(), apply: (tx, { id, value }) => void tx.cell.update(id, { value }) }),
     clear: mutation({ args: unchecked<null>(), apply: (tx) => tx.cell.all().forEach(({ id }) => tx.cell.delete(id)) }),
     setThere: mutation({

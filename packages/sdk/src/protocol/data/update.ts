@@ -67,7 +67,8 @@ export interface Context {
   readonly seen?: readonly (UpdateId & Pick<Update, 'at' | 'formerly'>)[] | undefined;
   /**
    * The commits of other devices that the author had seen, and that a server has lost without a
-   * recovery. Few of them come again, so nobody waits for them. Commits leave it out.
+   * recovery. Few of them come again, so nobody waits for them. It is empty in a retry that has
+   * only `seen` from the lost history. Commits leave it out.
    */
   readonly lost?: VersionVector | undefined;
   /**

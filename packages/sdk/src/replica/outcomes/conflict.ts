@@ -76,7 +76,7 @@ export interface ConflictRecord {
   readonly firstId?: UpdateId | undefined;
   /** The lost commits of other devices that came before this one. A retry names them. */
   readonly lost?: VersionVector | undefined;
-  /** The pending updates that the author of a lost commit had seen. A retry names them too. */
+  /** The pending updates that its author had seen before a restore. A retry names them too. */
   readonly seen?: Context['seen'];
   /** Set if the update has taken effect, but not as people were shown. See `Conflict.changed`. */
   readonly changed?: 'result' | 'order' | 'undo' | undefined;
@@ -148,7 +148,7 @@ export function conflictRecord(
   entry: LogEntry, settled: Settlement, changed?: ConflictRecord['changed'],
 ): ConflictRecord {
   const { update, attempt, refusedBelow } = entry;
-  const { id, name, version, args, at: askedAt, needs, formerly } = update;
+  const { id, name, version, args, at: askedAt, needs, formerly, context: { lost, seen } } = update;
   const { csn, at, outcome, obstacles } = settled;
   // A commit may also write rows of the server, whose tables begin with a dot.
   const effects = settled.effects.filter(({ table }) => table[0] !== '.');
@@ -157,6 +157,7 @@ export function conflictRecord(
     id, csn, at, name, version, args, askedAt, attempt, outcome, effects, obstacles, refused,
     undoes: needs?.undoes, undone: needs?.undone,
     retries: needs?.retries ?? (formerly && { ...formerly, at: askedAt }),
+    ...(lost && { lost, seen }),
     // With the first id, the server recognizes the update if a tab of an older version retries it.
     ...(changed && { changed, firstId: entry.firstId }),
     // A device keeps only a hash of the rows that a lost commit wrote.
@@ -180,7 +181,8 @@ export function requestOf(record: ConflictRecord): NonNullable<Needs['retries']>
 export function contextOfRetry(record: ConflictRecord, present: Context): Partial<Context> {
   const { lost, seen, firstId, retries, changed } = record;
   return {
-    ...(lost && { lost }),
+    // Even an empty `lost` makes `conflictRecord` pass both lists on to the next retry.
+    ...((lost ?? seen) && { lost: lost ?? {} }),
     ...(seen && { seen: [...present.seen ?? [], ...seen].slice(0, limits.awaitedMax) }),
     // The update may return before the retry arrives, even if the retry has other arguments.
     ...(firstId && !retries && !changed && { isUnsure: true }),

@@ -15,6 +15,7 @@ import {
   droppedHistory, isDroppedHistory, isForeign, OxbowError, realHistory, updateKey,
 } from '../../protocol/index.js';
 import { explain } from '../../protocol/data/explain.js';
+import { awaitedMax } from '../../protocol/data/limits.js';
 import { calledAt } from '../../protocol/index.js';
 import type {
   BaseSnapshot, CommitEntry, Delays, Effect, Holder, LastCommits, LedgerLine, Mark, Outcome,
@@ -39,7 +40,7 @@ import { restoreLog } from './restore.js';
 import { Settler } from './settlement.js';
 import { adopt, reissue } from '../identity/reissue.js';
 import { isLost, ownCommits, withoutPlace, withoutRows } from '../identity/own-commits.js';
-import { spaceDeletedError } from '../identity/rolled-back.js';
+import { spaceDeletedError, tooManyLostError } from '../identity/rolled-back.js';
 import { OwnStages } from './stages.js';
 import { SpaceState, type StateConfig } from './state.js';
 import { checkUndo, takeBack, undoneAgain } from './taking-back.js';
@@ -337,13 +338,15 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     const at = formerly === undefined ? now : askedAt;
     // The server recognizes a second retry by `formerly`, `undoes` or `retries`.
     const retries = { ...requestOf(record), ...(!isSame && { argsHash: hashOfRow({ again }) }) };
+    const follows = contextOfRetry(record, this.#state.context);
     const receipt = this.mutate(name, again, at, {
-      formerly, lostAt: record.at, lostIn: record.changed ? undefined : 'lost',
-      follows: contextOfRetry(record, this.#state.context),
+      formerly, lostAt: record.at, lostIn: record.changed ? undefined : 'lost', follows,
       undoes: undoes && undoneAgain(this.#state, this.#present(undoes), record.undone),
       retries: undoes ? undefined : retries,
     });
     this.accept(id);
+    // A list that was cut is full.
+    if (follows.seen?.length === awaitedMax) this.#report(tooManyLostError());
     // The server recognizes a second undo by the update that it names, so all name the new one.
     const undone = { ...formerly ?? receipt.id, at: receipt.at };
     for (const undo of isSame ? this.#listedUndosOf(id) : []) {
