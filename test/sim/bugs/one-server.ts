@@ -249,7 +249,7 @@ const bugs: readonly ListedBug[] = [
     what: 'the server keeps no outcomes, so a rejected update counts as applied when its commit is deleted',
     breaks: 'a receipt tells the truth',
     file: `${server}/space/ledger/outcomes.ts`,
-    find: "if (outcome.kind === 'applied' && madeAt === undefined) return;",
+    find: "if (outcome.kind === 'applied' && madeAt === undefined && rerun === undefined) return;",
     put: 'return;',
   },
   {

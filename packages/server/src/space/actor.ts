@@ -44,10 +44,10 @@ import {
   migrate, type MigrationParts,
 } from './running/migrate.js';
 import { startEffects } from './running/old-pages.js';
-import { Outcomes, OUTCOMES } from './ledger/outcomes.js';
+import { Outcomes, OUTCOMES, type Rerun } from './ledger/outcomes.js';
 import { LoadedRows, type LoadedSpace } from './store/loaded-rows.js';
 import { PART } from './store/part-entry.js';
-import { hasUndone, isFirstHistory } from './ledger/history-ids.js';
+import { followsRestore, hasUndone, isFirstHistory } from './ledger/history-ids.js';
 import { RecoveredRow } from './ledger/recovered.js';
 import { Repeats } from './ledger/repeats.js';
 import { AwaitedPeers, PEERS_MS, PEERS_RETRY_MS, TYPISTS_MS } from './shown/awaited-peers.js';
@@ -149,7 +149,7 @@ interface Plan extends Draft {
   readonly parts: readonly PartDraft[];
   /** False: the commits are too large, so the update is rejected. */
   readonly isWhole: boolean;
-  readonly mayBeRerun: boolean;
+  readonly rerun: Rerun | undefined;
 }
 
 export class SpaceActor {
@@ -338,27 +338,30 @@ export class SpaceActor {
       fitting({ entry, update }, this.#config.app, drafts, elsewhere);
     return {
       entry: made, chars, isWhole, update, user, steps, parts: isWhole ? drafts : [],
-      mayBeRerun: this.#mayBeRerun(update, author),
+      rerun: this.#possibleRerun(update, author),
     };
   }
 
   /**
-   * An update from before its author's first commit names no history, so a peer can still bring it
-   * under its old ID after a restore has taken its commit away.
+   * An update from before its author's first commit names no history, so a peer or a copy of the
+   * author's device can still bring it under its old ID after a restore has taken its commit away.
    */
-  #mayBeRerun({ context }: Update, { isCertified }: Author): boolean {
+  #possibleRerun({ context }: Update, { isCertified, call }: Author): Rerun | undefined {
     const { history = '' } = this.#config;
-    return isCertified === true && context.csn === 0 && !isFirstHistory(history);
+    if (context.csn > 0 || isFirstHistory(history)) return undefined;
+    if (isCertified === true) return { history, isFromPeer: true };
+    const mayBeFromCopy = call === undefined && context.was === undefined;
+    return mayBeFromCopy && followsRestore(history) ? { history, isFromPeer: false } : undefined;
   }
 
-  #commit({ entry, chars, steps, update, user, parts: drafts, mayBeRerun }: Plan): Executed {
+  #commit({ entry, chars, steps, update, user, parts: drafts, rerun }: Plan): Executed {
     const parts = drafts.map((draft) =>
       ({ actor: draft.actor, ...draft.actor.#executedOwn(draft) }));
-    const executed = this.#executed({ entry, chars, steps }, update, user, mayBeRerun);
+    const executed = this.#executed({ entry, chars, steps }, update, user, rerun);
     return parts.length === 0 ? executed : { ...executed, parts };
   }
 
-  #executed(done: Executed, update: Stamped, user: string | null, mayBeRerun = false): Executed {
+  #executed(done: Executed, update: Stamped, user: string | null, rerun?: Rerun): Executed {
     const { entry } = done;
     invariant(entry.csn === this.nextCsn, 'a space does not change between a plan and its commit');
     invariant(entry.at >= this.#head.at, 'the times of commits never go back');
@@ -374,7 +377,7 @@ export class SpaceActor {
     this.#ledger.execute(update, user);
     this.#refusals.note(entry);
     this.#repeats.note(entry);
-    this.#outcomes.note(entry, done.chars, mayBeRerun);
+    this.#outcomes.note(entry, done.chars, rerun);
     this.#inFlight.push(entry);
     if (mayReturn(entry)) this.#returningCsn = entry.csn;
     else this.#isMirrored ||= isMirrored(entry);

@@ -26,16 +26,21 @@ export interface SettledOutcome {
    * the same id.
    */
   readonly madeAt?: number | undefined;
+  /** The history in which the update has run. Set only if it may also have run in a lost one. */
+  readonly history?: string | undefined;
 }
 
 const keyOf = (id: UpdateId): KeyText => keyText(updateKey(id));
 
 export const outcomeEffect = (
-  id: UpdateId, { csn, outcome, madeAt }: SettledOutcome,
+  id: UpdateId, { csn, outcome, madeAt, history }: SettledOutcome,
 ): Effect & { readonly row: Row } => ({
   table: OUTCOME_TABLE,
   key: keyOf(id),
-  row: { csn, replica: id.replica, ...(madeAt === undefined ? {} : { madeAt }), ...outcome },
+  row: {
+    csn, replica: id.replica, ...(madeAt === undefined ? {} : { madeAt }),
+    ...(history === undefined ? {} : { history }), ...outcome,
+  },
 });
 
 /**
@@ -45,10 +50,13 @@ export const outcomeEffect = (
 export function outcomeIn(
   rows: { row(table: string, key: KeyText): Row | undefined }, id: UpdateId,
 ): SettledOutcome | undefined {
-  const { csn, madeAt: at, ...said } = rows.row(OUTCOME_TABLE, keyOf(id)) ?? {};
+  const { csn, madeAt: at, history, ...said } = rows.row(OUTCOME_TABLE, keyOf(id)) ?? {};
   const outcome = outcomeOf(said);
   if (typeof csn !== 'number' || outcome === undefined) return undefined;
-  return { csn, outcome, madeAt: typeof at === 'number' ? at : undefined };
+  return {
+    csn, outcome, madeAt: typeof at === 'number' ? at : undefined,
+    history: typeof history === 'string' ? history : undefined,
+  };
 }
 
 /**

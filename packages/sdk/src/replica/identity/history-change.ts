@@ -113,8 +113,10 @@ export class HistoryChange {
     };
   }
 
-  /** Finds the own commits that the new history lacks. `before` is the ledger of the old one. */
-  findLost(own: readonly CommitEntry[], before: Ledger, lostUpTo?: LostUpTo): RolledBack {
+  /** Finds the own commits that the new history lacks. `before` is the `former` one's ledger. */
+  findLost(
+    own: readonly CommitEntry[], before: Ledger, former: string, lostUpTo?: LostUpTo,
+  ): RolledBack {
     const { ledger: after, layers: { base: tables }, user, ids, history } = this.#state;
     const isKnown = (replica: ReplicaId): boolean => ids.wasOurs(replica);
     // Own commits may outlast their replica id in the list of former ones.
@@ -122,7 +124,7 @@ export class HistoryChange {
       (isOwnCommit(one, isKnown, user) || one.body?.rescued ? [] : one.id.replica)));
     return rolledBack({
       before, after, tables, user, kept: own, isOwn: (id) => isKnown(id) || older.has(id),
-      returns: isRecoveringHistory(history) ? mayReturn : undefined, lostUpTo,
+      returns: isRecoveringHistory(history) ? mayReturn : undefined, lostUpTo, former,
       ...this.#compareIds(own, before),
     });
   }

@@ -55,6 +55,8 @@ export interface Restored extends ComparedIds {
    */
   readonly isOwn: (replica: ReplicaId) => boolean;
   readonly user: string | null;
+  /** The history before the restore. */
+  readonly former?: string | undefined;
   /** The rows after the restore. */
   readonly tables?: Tables;
   /** Set in a recovery: true if the update is sent again. */
@@ -89,12 +91,17 @@ export function rolledBack(restored: Restored): RolledBack {
     const record = recordOf(entry, restored.lostUpTo);
     if (!isGone(id)) {
       if (!isKept(id)) doubtful++;
-      // A file or a peer can bring a lost update back under its old id, so that its number looks
-      // kept. The server stores its outcome with its time, until the author has seen it.
+      // A file, a peer or a copy can bring a lost update back under its old id, so that its number
+      // looks kept. The server stores its outcome until a later update under this replica id shows
+      // that it was seen. If a copy has made that update, the id is forked or unproven.
       const stored = tables && outcomeIn(tables, id);
-      if (record === undefined || stored === undefined) continue;
-      if (stored.outcome.kind === 'rejected') records.push(record);
-      else if (stored.madeAt === record.askedAt) {
+      if (stored === undefined) continue;
+      // A commit that cannot return has no place.
+      const shownIn = body?.context.was?.history ?? restored.former;
+      if (stored.outcome.kind === 'rejected') {
+        if (record) records.push(record);
+      } else if (stored.history && stored.history !== shownIn) hasOtherRun = true;
+      else if (record && stored.madeAt === record.askedAt) {
         // Two runs can have the same csn, so an equal one is not enough to spare the author.
         hasOtherRun ||= isOwn(id.replica) || stored.csn !== entry.csn;
       }
@@ -104,7 +111,11 @@ export function rolledBack(restored: Restored): RolledBack {
       if (isUsed(id)) doubtful--;
       else forgotten--;
     }
-    if (record === undefined) continue;
+    if (record === undefined) {
+      // A copy may have had an update applied that was rejected for us.
+      hasOtherRun ||= isUsed(id) && body?.context.csn === 0;
+      continue;
+    }
     const isBack = isThere(body?.formerly ?? id, record.askedAt);
     if (isBack) hasOtherRun = true;
     else if (isUsed(id) || entry.at <= unknownUntil) records.push(inDoubt(record));

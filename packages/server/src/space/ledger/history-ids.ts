@@ -62,6 +62,10 @@ export const undoingBefore = (id: string, ms: number): string =>
 export const hasUndone = (ours: string, theirs: string): boolean =>
   (begunMs(theirs) ?? undoneBeforeMs(theirs)) < undoneBeforeMs(ours);
 
+/** True if the id shows that a restore or a failover has begun this history. */
+export const followsRestore = (history: string): boolean =>
+  isRecoveringHistory(history) || undoneBeforeMs(history) > 0;
+
 function undoneBeforeMs(history: string): number {
   const [, since] = SINCE.exec(history) ?? [];
   if (since !== undefined) return Number.parseInt(since, 36);

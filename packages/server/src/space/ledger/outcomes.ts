@@ -68,6 +68,13 @@ interface Unseen {
   effect: ReturnType<typeof outcomeEffect> | undefined;
 }
 
+/** The run of an update whose author may have been shown another run in a lost history. */
+export interface Rerun {
+  readonly history: string;
+  /** False if the sender may be the author, to whom this run is then the only one. */
+  readonly isFromPeer: boolean;
+}
+
 export interface OutcomesBounds extends RecentLogBounds {
   /** The approximate size of one commit that the server itself makes. */
   readonly liftCharsMax: number;
@@ -166,8 +173,8 @@ export class Outcomes {
    */
   standingOf(id: UpdateId, neededBy?: Update): Standing {
     const settled = outcomeIn(this.#tables, id);
-    // A row with the result `applied` belongs to an update that was brought by a file or a peer.
-    // Another update may have the same id.
+    // A row with the result `applied` belongs to an update that was brought by a file or a peer,
+    // or may be a `Rerun`. Another update may have the same id.
     if (settled !== undefined && settled.outcome.kind !== 'applied') {
       return standingWith(id, settled.outcome, neededBy?.needs);
     }
@@ -192,11 +199,11 @@ export class Outcomes {
   }
 
   /**
-   * Call this for each executed update. `chars` is the length of its commit as text. If the update
-   * `mayBeRerun`, its author may have been shown another result in a lost history, and learns from
-   * the row that this is not the same run (the SDK's rolled-back.ts).
+   * Call this for each executed update. `chars` is the length of its commit as text. If it may be
+   * a `rerun`, its author learns from the row whether this is the run that it was shown (the SDK's
+   * rolled-back.ts).
    */
-  note(entry: CommitEntry, chars: number, mayBeRerun = false): void {
+  note(entry: CommitEntry, chars: number, rerun?: Rerun): void {
     const { id, csn, user, outcome, body } = entry;
     // Do not count the commits that write results. Otherwise they would cause further ones for
     // ever.
@@ -210,10 +217,10 @@ export class Outcomes {
     this.firstIds.note(entry);
     // This update may have been imported from a file, and its author may have lost it and used the
     // same id for another update. The time in the row tells which of the two it is about.
-    const madeAt = body?.rescued === true || mayBeRerun ? body?.at : undefined;
-    if (outcome.kind === 'applied' && madeAt === undefined) return;
-    this.#keep(id, { csn, outcome, madeAt });
-    this.#hasUrgentRow ||= mayBeRerun;
+    const madeAt = body?.rescued === true || rerun?.isFromPeer === true ? body?.at : undefined;
+    if (outcome.kind === 'applied' && madeAt === undefined && rerun === undefined) return;
+    this.#keep(id, { csn, outcome, madeAt, history: rerun?.history });
+    this.#hasUrgentRow ||= rerun !== undefined;
   }
 
   /** The highest first number among the reissued updates of a replica. */
@@ -261,11 +268,12 @@ export class Outcomes {
   }
 
   /** Plans a row for the update. It stays until its replica shows that it has seen the commit. */
-  #keep(id: UpdateId, { csn, outcome, madeAt }: Parameters<typeof outcomeEffect>[1]): void {
-    let effect = outcomeEffect(id, { csn, outcome, madeAt });
+  #keep(id: UpdateId, settled: Parameters<typeof outcomeEffect>[1]): void {
+    const { csn, outcome } = settled;
+    let effect = outcomeEffect(id, settled);
     if (outcome.kind === 'rejected' && charsOf(effect) > ROW_CHARS_MAX) {
       const { kind, code } = outcome;
-      effect = outcomeEffect(id, { csn, outcome: { kind, code }, madeAt });
+      effect = outcomeEffect(id, { ...settled, outcome: { kind, code } });
     }
     const unseen: Unseen = { csn, key: effect.key, effect };
     this.#unwritten.add(unseen);

@@ -1,6 +1,6 @@
 /**
- * A peer can bring an update back after a restore, under an ID that its author counts as committed.
- * Only a stored outcome with the update's time tells the author that it has run again.
+ * A peer or a copy can bring an update back after a restore, under an ID that its author counts as
+ * committed. Only a stored outcome tells the author that it has run again.
  */
 import { describe, expect, test } from 'vitest';
 import { outcomeIn, Tables } from '@oxbow/sdk/model';
@@ -9,13 +9,14 @@ import { testApp } from '../../group/testing/test-app.js';
 import { replicaOf, spaceOf } from '../../group/testing/test-server.js';
 import { SpaceActor } from '../actor.js';
 import { AppCode } from '../running/app-code.js';
-import { firstHistory } from './history-ids.js';
+import { datedHistory, firstHistory } from './history-ids.js';
 
 const limits = {
   keptEntriesMax: 100, keptCharsMax: 1e6, replicasPerSpaceMax: 10, replicasPerUserMax: 10,
   replicasActiveMax: 10, replicasListedMax: 10, spaceBytesMax: 1e9, liftCharsMax: 1e4,
   spaceFullBytes: 1e6,
 };
+const restored = datedHistory(1, 'restored');
 const replica = replicaOf('ann');
 const update: Update = {
   id: { replica, seq: 1 }, lamport: 1, context: { csn: 0, vector: {} },
@@ -35,14 +36,17 @@ function storedOutcome(history: string, broughtBy: 'peer' | 'author') {
 
 describe('an applied update that names no history', () => {
   test('has its outcome and time stored if a peer brings it to a restored server', () => {
-    expect(storedOutcome('restored', 'peer')).toEqual({ csn: 1, outcome: { kind: 'applied' }, madeAt: 5 });
+    expect(storedOutcome(restored, 'peer'))
+      .toEqual({ csn: 1, outcome: { kind: 'applied' }, madeAt: 5, history: restored });
   });
 
-  test('needs no stored outcome if its author sends it', () => {
-    expect(storedOutcome('restored', 'author')).toBeUndefined();
+  test('has no time stored if its author sends it, because older clients would take that for a second run', () => {
+    expect(storedOutcome(restored, 'author')).toEqual({ csn: 1, outcome: { kind: 'applied' }, history: restored });
   });
 
   test('needs no stored outcome if the server has never been restored', () => {
     expect(storedOutcome(firstHistory('new'), 'peer')).toBeUndefined();
+    expect(storedOutcome(firstHistory(datedHistory(1, 'new')), 'author')).toBeUndefined();
+    expect(storedOutcome('of-an-older-version', 'author')).toBeUndefined();
   });
 });
