@@ -12,7 +12,15 @@ const appThat = (notesRun = (): unknown => undefined) => defineApp({
     put: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.page.put({ id }) }),
     list: mutation({ args: unchecked<string>(), spaces: () => ['search'], apply: (tx, id) => tx.in('search').page.put({ id }) }),
   },
-  queries: { ids: query({ run: (tx) => (notesRun(), tx.page.all().map(({ id }) => id)) }) },
+  queries: {
+    ids: query({
+      run: (tx) => {
+        notesRun();
+        if (tx.page.get('broken') !== undefined) throw new Error('A page is broken.');
+        return tx.page.all().map(({ id }) => id);
+      },
+    }),
+  },
 });
 
 async function start() {
@@ -59,6 +67,22 @@ test.each([
   expect(live.get().value).toEqual(value);
   bob.goOnline();
   await shows({ value: ['a', 'b', 'mine'], missing: [] });
+});
+
+test('a query that the server has refused does not go back to older rows on the device', async () => {
+  const { put, bob, live, shows } = await start();
+  const download = keepOffline(bob, ['search']);
+  await download.whenCurrent();
+  download.stop();
+  await put('b');
+  await shows({ value: ['a', 'b'] });
+  await put('broken');
+  await shows({ value: undefined, error: { code: 'query-failed' } });
+  bob.goOffline();
+  const search = await bob.open('search');
+  expect(live.get()).toMatchObject({ value: undefined, missing: ['search'] });
+  search.mutate.put('mine');
+  expect(live.get().value).toEqual(['a', 'mine']);
 });
 
 test('a query is not loading during further attempts to reach a server that is down', async () => {

@@ -175,7 +175,8 @@ export class QueryPart implements PartFacts {
       const isHopeless = isOverdue || !this.#owner.mayAnswer || this.stall !== undefined;
       return isHopeless || hasOwnWrites(replica);
     }
-    if (this.#result === undefined || csn === 0) return true;
+    // A replica without links cannot get back the rows that it has dropped.
+    if (csn === 0 || (this.#result === undefined && !replica.isLoaded)) return true;
     const own = replica.summary();
     // After a restore the numbers say nothing. A server that answers knows the present history.
     if (own.history !== history && own.history !== '') return !this.#isCurrent;
