@@ -207,6 +207,91 @@ describe('a peer who has seen the updates of a device, and those of its copy und
   });
 });
 
+function importOther(from: Member, into: Member): void {
+  const file = unsyncedIn(spaceOf('other'), from.open('other'));
+  assert(file);
+  takeUnsynced(file, into.open('other'));
+}
+
+const moneyOf = (member: Member) =>
+  member.open('team').query((tx) => tx.counter.get('money')?.total, { view: 'committed' });
+
+describe('a peer who has seen two updates, of which only the second is committed at first, under a new id', () => {
+  /** The desktop takes the first update for settled, because it loads rows instead of the copy's commits. */
+  function sceneWithSecondImported(name: string, args: unknown) {
+    const { world, join, write, comeBack, ann, copy } = scene();
+    const bob = join('bob');
+    world.connect(ann, bob);
+    write(ann, 'setMoney', { team: 1 }, 'other');
+    write(ann, 'setMoney', { team: 2 }, 'other');
+    write(bob, name, args);
+    write(copy, 'add', { id: 'c', by: 1 }, 'other');
+    write(copy, 'add', { id: 'c', by: 1 }, 'other');
+    comeBack(copy);
+    const laptop = join('ann', 'laptop');
+    const cleo = join('cleo');
+    for (let i = 0; i < 2_100; i++) cleo.add(1, 'other');
+    comeBack(cleo);
+    const desktop = join('ann', 'desktop');
+    importOther(ann, desktop);
+    expect(desktop.open('other').tentative).toHaveLength(1);
+    comeBack(desktop);
+    const importFirst = (): void => {
+      importOther(ann, laptop);
+      comeBack(laptop);
+    };
+    return { comeBack, importFirst, bob };
+  }
+
+  it.each([
+    ['before', false], ['after', true],
+  ])('gets a conflict if its edit from another home is sent %s that commit arrives', (_, isHeld) => {
+    const { comeBack, importFirst, bob } = sceneWithSecondImported('setMoney', { team: 3 });
+    const resume = isHeld ? bob.machine.joint?.order.hold('all') : undefined;
+    comeBack(bob);
+
+    resume?.();
+    comeBack(bob);
+    importFirst();
+
+    expect(moneyOf(bob)).toBe(1);
+    expect(conflictsOf(bob)).toEqual(['setMoney order']);
+  });
+
+  it('gets no conflict if its edit shares no row with them', () => {
+    const { comeBack, importFirst, bob } = sceneWithSecondImported('add', { id: 'c', by: 1 });
+
+    comeBack(bob);
+    importFirst();
+
+    expect(conflictsOf(bob)).toEqual([]);
+  });
+});
+
+it('an edit from another home follows the imported updates of both a device and its copy', () => {
+  const { world, join, write, comeBack, ann, copy } = scene();
+  const desktop = join('ann', 'desktop');
+  const importSigned = (): void => {
+    world.connect(ann, desktop);
+    desktop.leavePeers();
+    importOther(ann, desktop);
+  };
+  // The copy's file lacks this update, so its next one waits for some seconds.
+  write(copy, 'add', { id: 'c', by: 1 });
+  write(copy, 'setMoney', { team: 1 }, 'other');
+  write(ann, 'setMoney', { team: 2 }, 'other');
+  importSigned();
+  importOther(copy, desktop);
+  for (let i = 0; i < 4; i++) write(ann, 'setMoney', { team: 2 }, 'other');
+  importSigned();
+  write(desktop, 'setMoney', { team: 3 });
+
+  comeBack(desktop);
+
+  expect(moneyOf(desktop)).toBe(3);
+  expect(conflictsOf(desktop)).toEqual([]);
+});
+
 it('without a copy, the server records nothing about the updates that peers have seen', () => {
   const { world, join, write, comeBack, ann } = scene();
   const bob = join('bob');

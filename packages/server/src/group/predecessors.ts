@@ -310,7 +310,7 @@ function answerOf(
   const standing = actor?.standingOf({ replica, seq, at });
   if (actor === undefined || standing === undefined) return undefined;
   if (at === undefined || !isOfKey(replica)) return { standing };
-  return { standing, provedAt: actor.proves({ replica, seq, at }) ? at : null };
+  return { standing, provedAt: actor.provesRunUpTo({ replica, seq, at }) ? at : null };
 }
 
 const isAbout = ({ provedAt }: Answer, { at }: Predecessor): boolean =>

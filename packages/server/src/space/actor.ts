@@ -968,9 +968,9 @@ export class SpaceActor {
     return isInDoubt ? 'unknown' : found;
   }
 
-  /** See `Repeats.proves`. */
-  proves(seen: SeenUpdate): boolean {
-    return this.#repeats.proves(seen);
+  /** True only if this very update is committed, and so are the earlier ones of its run. */
+  provesRunUpTo(seen: SeenUpdate): boolean {
+    return this.#repeats.proves(seen) && (seen.seq === 1 || !this.#repeats.provesOnlyItself(seen));
   }
 }
 

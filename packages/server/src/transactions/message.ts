@@ -178,7 +178,7 @@ export type OrderMessage = {
 } & (
   /** `at`: see `Predecessor.at`. Older nodes neither send nor read it. */
   | { readonly kind: 'awaits'; readonly home: SpaceId; readonly at?: number | undefined }
-  /** `provedAt`: the `at` of the question if that very update has run, or else null. */
+  /** `provedAt`: the `at` of the question if `SpaceActor.provesRunUpTo` holds, or else null. */
   | { readonly kind: 'settled'; readonly standing: Standing; readonly provedAt?: number | null }
 );
 

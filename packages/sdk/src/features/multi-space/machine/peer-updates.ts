@@ -8,7 +8,7 @@
  * at the last update of each peer that has written to a table that it searches.
  */
 import type { Execution } from '../../../model/index.js';
-import type { SpaceId } from '../../../protocol/index.js';
+import type { Predecessor, SpaceId } from '../../../protocol/index.js';
 import type { Layers } from '../../../replica/log/layers.js';
 import type { LogEntry } from '../../../replica/log/log.js';
 import { PartEntry } from './joint-log.js';
@@ -110,6 +110,12 @@ export class PeerUpdates {
         }
       }
     }
+  }
+
+  /** The pending update that a record names, whichever device has made it. */
+  find(one: Predecessor): LogEntry | undefined {
+    return this.#layersOf(one.space)?.log.withFirstId(one)
+      .findLast(({ update }) => update.at === one.at);
   }
 
   /**

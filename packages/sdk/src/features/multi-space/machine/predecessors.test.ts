@@ -9,7 +9,9 @@ const SECOND_TAB = `${FIRST_TAB}_1`;
 
 test("an update follows its own tab's earlier one, although an unsaved update of another tab lies between", () => {
   const waiting: Placed[] = [];
-  const predecessors = new Predecessors(() => waiting, new PeerUpdates(() => [], () => undefined));
+  const ofPeers = new PeerUpdates(() => [], () => undefined);
+  ofPeers.find = ({ space }) => waiting.find(({ home }) => home === space)?.entry;
+  const predecessors = new Predecessors(() => waiting, ofPeers);
   const make = (replica: string, home: string, others: readonly string[]): readonly Predecessor[] => {
     const id = { replica, seq: 1 };
     const execution = { parts: new Map(others.map((space) => [space, {}])) };

@@ -15,7 +15,7 @@ import type { LogEntry } from '../../../replica/log/log.js';
 import type { PeerUpdates } from './peer-updates.js';
 import { accessEndedBy, isOverSpaces, laneOf, spacesOf, type Placed } from './placed.js';
 
-/** For one space: the updates that use it and that no other one follows there, by `laneOf`. */
+/** For one space: the updates that use it and that no other one follows there, by `laneOfEntry`. */
 type Heads = Map<string, Placed>;
 
 export class Predecessors {
@@ -102,7 +102,7 @@ export class Predecessors {
   add(made: Placed): void {
     const all = this.#read();
     enter(all, made);
-    dropFollowed(all, made, this.of(made.entry));
+    this.#dropFollowed(all, made, this.of(made.entry));
     this.ofPeers.add(made);
     // `#heads` would keep large arguments in memory long after their commit.
     const { parsed } = made.entry;
@@ -144,7 +144,7 @@ export class Predecessors {
       this.#derive(waiting);
     }
     for (const placed of waiting) enter(all, placed);
-    for (const placed of waiting) dropFollowed(all, placed, this.of(placed.entry));
+    for (const placed of waiting) this.#dropFollowed(all, placed, this.of(placed.entry));
     this.#sizeMax = 2 * all.size + SPARE_SPACES;
     return all;
   }
@@ -162,7 +162,28 @@ export class Predecessors {
       const follows = heads.slice(-needsMax).map(nameOf);
       this.#derived.set(placed.entry, follows);
       enter(all, placed);
-      dropFollowed(all, placed, follows);
+      this.#dropFollowed(all, placed, follows);
+    }
+  }
+
+  #dropFollowed(
+    all: ReadonlyMap<SpaceId, Heads>, placed: Placed, follows: readonly Predecessor[],
+  ): void {
+    if (follows.length === 0) return;
+    // Other tabs do not name an unsaved update, so it cannot stand for their own updates.
+    const { own, stage, update: { id } } = placed.entry;
+    const replaced = own && stage === 'local'
+      ? follows.filter(({ replica }) => tabOf(replica) === tabOf(id.replica)) : follows;
+    const spaces = spacesOf(placed);
+    for (const one of replaced) {
+      const named = this.ofPeers.find(one);
+      if (named === undefined) continue;
+      const lane = laneOfEntry(one.space, named);
+      for (const space of spaces) {
+        const heads = all.get(space);
+        const headSeq = heads?.get(lane)?.entry.update.id.seq ?? Infinity;
+        if (headSeq <= named.update.id.seq) heads?.delete(lane);
+      }
     }
   }
 }
@@ -183,27 +204,17 @@ const asOfPeer = (placed: Placed, ofPeer: Predecessor['ofPeer']): Predecessor =>
 const asNeeded = (placed: Placed): Predecessor =>
   ({ ...(placed.entry.isAwaited ? nameOf(placed) : asOfPeer(placed, 'used')), isNeeded: true });
 
+/**
+ * A copy of a device may have given the same numbers to other updates. If both series are imported,
+ * only their present ids say which of them are sent in order.
+ */
+const laneOfEntry = (home: SpaceId, { firstId, update }: LogEntry): string =>
+  `${update.id.replica} ${laneOf(home, firstId.replica)}`;
+
 function enter(all: Map<SpaceId, Heads>, placed: Placed): void {
-  const lane = laneOf(placed.home, placed.entry.firstId.replica);
+  const lane = laneOfEntry(placed.home, placed.entry);
   for (const space of spacesOf(placed)) {
     const heads = all.get(space) ?? new Map<string, Placed>();
     all.set(space, heads.set(lane, placed));
-  }
-}
-
-function dropFollowed(
-  all: ReadonlyMap<SpaceId, Heads>, placed: Placed, follows: readonly Predecessor[],
-): void {
-  if (follows.length === 0) return;
-  // Other tabs do not name an update that is not saved, so it cannot stand for their own updates.
-  const { own, stage, update: { id } } = placed.entry;
-  const replaced = own && stage === 'local'
-    ? follows.filter(({ replica }) => tabOf(replica) === tabOf(id.replica)) : follows;
-  for (const space of spacesOf(placed)) {
-    const heads = all.get(space);
-    for (const { space: home, replica, seq } of replaced) {
-      const lane = laneOf(home, replica);
-      if ((heads?.get(lane)?.entry.firstId.seq ?? Infinity) <= seq) heads?.delete(lane);
-    }
   }
 }

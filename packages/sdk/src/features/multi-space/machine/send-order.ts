@@ -465,8 +465,7 @@ export class SendOrder implements AuthorOrder {
 
   /** The time tells the update from a later one that has got the same number after a crash. */
   #find(one: Predecessor): LogEntry | undefined {
-    return this.#stateOf(one.space)?.layers.log.withFirstId(one)
-      .findLast(({ update }) => update.at === one.at);
+    return this.#predecessors.ofPeers.find(one);
   }
 
   /** For a predecessor that is in no log: true if it has an outcome, under this id or a new one. */
@@ -489,9 +488,13 @@ function standingIn(state: SpaceState, one: Predecessor): Standing {
   return keptCommitsWith(one, state).some(({ body }) => body?.formerly) ? standing : 'unknown';
 }
 
-/** True if a kept commit is of this very update, and not just of one with its id. */
+/**
+ * True if a kept commit is of this very update, and not just of one with its id. A commit under a
+ * new id proves nothing about the earlier updates for which the predecessor stands.
+ */
 const isProved = (state: SpaceState, one: Predecessor): boolean =>
-  keptCommitsWith(one, state).some(({ body, madeAt = body?.at }) => madeAt === one.at);
+  keptCommitsWith(one, state).some(({ id, body, madeAt = body?.at }) =>
+    madeAt === one.at && (one.seq === 1 || updateKey(id) === updateKey(one)));
 
 /**
  * The update goes without this predecessor. If it is needed, the server rejects the update. If the
