@@ -217,7 +217,7 @@ const moneyOf = (member: Member) =>
   member.open('team').query((tx) => tx.counter.get('money')?.total, { view: 'committed' });
 
 describe('a peer who has seen two updates, of which only the second is committed at first, under a new id', () => {
-  /** The desktop takes the first update for settled, because it loads rows instead of the copy's commits. */
+  /** The desktop takes the first update for settled, because it gets rows instead of commits. */
   function sceneWithSecondImported(name: string, args: unknown) {
     const { world, join, write, comeBack, ann, copy } = scene();
     const bob = join('bob');
