@@ -80,8 +80,9 @@ test('a lost commit does not overwrite a correction whose first retries were rej
   expect(await valueIn(hers, 'valve')).toBe(34);
 });
 
-test('an author is warned if a retry follows more pending updates than it can name', async () => {
+test('an author is warned if an update or a retry follows more pending updates than it can name', async () => {
   const { stage, his } = await loseCorrection();
+  const warned = () => stage.reports.filter(({ error }) => error.code === 'too-many-seen').map(({ user }) => user);
   for (let value = 0; value < awaitedMax; value++) {
     const device = await stage.device(`guest-${value}`);
     const space = await device.open('site');
@@ -90,10 +91,13 @@ test('an author is warned if a retry follows more pending updates than it can na
     await space.mutate.set({ id: 'tank', value }).until('saved');
     await his.importBundle(await space.exportBundle());
   }
-  await his.conflicts[0]?.retry().until('committed');
+  expect(warned()).toEqual([]);
 
-  const warned = stage.reports.filter(({ error }) => error.code === 'updates-rolled-back');
-  expect(warned.map(({ user }) => user)).toEqual(['bob']);
+  await his.conflicts[0]?.retry().until('committed');
+  expect(warned()).toEqual(['bob']);
+
+  await his.mutate.set({ id: 'tank', value: 7 }).until('saved');
+  expect(warned()).toEqual(['bob', 'bob']);
 }, 120_000);
 
 test('a retry with other arguments is left to its author if a file has brought its original back long ago', async () => {

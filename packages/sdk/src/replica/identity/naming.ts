@@ -3,7 +3,7 @@
  * for a different update. See docs/internals/identity.md.
  */
 import { awaitedMax } from '../../protocol/data/limits.js';
-import type { Needs, Update } from '../../protocol/index.js';
+import { OxbowError, type Needs, type Update } from '../../protocol/index.js';
 import type { LogEntry } from '../log/log.js';
 
 /** What all copies of an update have in common, whichever ids they have now. */
@@ -23,3 +23,8 @@ export function withNeededNamed(
   const seen = [...update.context.seen ?? [], ...named.reverse()].slice(0, awaitedMax);
   return { ...update, context: { ...update.context, seen } };
 }
+
+export const tooManySeenError = (): OxbowError => new OxbowError(
+  'too-many-seen',
+  'This update follows those of so many devices that some may overwrite it without a conflict. Check it after they have synced.',
+);

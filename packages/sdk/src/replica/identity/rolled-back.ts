@@ -188,7 +188,7 @@ export const isFull = (lost: VersionVector = {}): boolean => byReplica(lost).len
 
 export const tooManyLostError = (): OxbowError => new OxbowError(
   'updates-rolled-back',
-  'After a restore, your updates follow so many others that some may overwrite yours without a conflict. Check your data.',
+  'A restored server has lost the updates of so many devices that some may overwrite yours without a conflict. Check your data.',
 );
 
 /** A `count` of 0 means that no further update is known to be lost, but some may be. */

@@ -38,9 +38,10 @@ import { PendingList } from './pending-list.js';
 import { isOwn, OK, showsClone, takeCommits, takeUpdates } from './reception.js';
 import { restoreLog } from './restore.js';
 import { Settler } from './settlement.js';
+import { tooManySeenError } from '../identity/naming.js';
 import { adopt, reissue } from '../identity/reissue.js';
 import { isLost, ownCommits, withoutPlace, withoutRows } from '../identity/own-commits.js';
-import { spaceDeletedError, tooManyLostError } from '../identity/rolled-back.js';
+import { spaceDeletedError } from '../identity/rolled-back.js';
 import { OwnStages } from './stages.js';
 import { SpaceState, type StateConfig } from './state.js';
 import { checkUndo, takeBack, undoneAgain } from './taking-back.js';
@@ -163,6 +164,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     // Check the call, run it on top of everything known, and add the update to the log. An error
     // leaves everything as it was.
     const entry = checkedEntry(state, { ...again, name, args, now });
+    const maySeenBeCut = entry.update.context.seen?.length === awaitedMax;
     runOnTop(layers, entry, { ready: noteNeeds(layers, entry, undoes), onWrite: this.#onWrite });
     noteFailedRow(entry);
     state.nextSeq += 1;
@@ -177,6 +179,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     // Listeners are called at the end of the turn, too, but React needs some results at once.
     this.#somethingChanged(this.#listeners.count === 0 && !this.#lives.hasMarked);
     this.#lives.notifyPromptly(this.#report);
+    if (maySeenBeCut) this.#report(tooManySeenError());
     return this.#receiptOf(entry);
   }
 
@@ -338,15 +341,13 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     const at = formerly === undefined ? now : askedAt;
     // The server recognizes a second retry by `formerly`, `undoes` or `retries`.
     const retries = { ...requestOf(record), ...(!isSame && { argsHash: hashOfRow({ again }) }) };
-    const follows = contextOfRetry(record, this.#state.context);
     const receipt = this.mutate(name, again, at, {
-      formerly, lostAt: record.at, lostIn: record.changed ? undefined : 'lost', follows,
+      formerly, lostAt: record.at, lostIn: record.changed ? undefined : 'lost',
+      follows: contextOfRetry(record, this.#state.context),
       undoes: undoes && undoneAgain(this.#state, this.#present(undoes), record.undone),
       retries: undoes ? undefined : retries,
     });
     this.accept(id);
-    // A list that was cut is full.
-    if (follows.seen?.length === awaitedMax) this.#report(tooManyLostError());
     // The server recognizes a second undo by the update that it names, so all name the new one.
     const undone = { ...formerly ?? receipt.id, at: receipt.at };
     for (const undo of isSame ? this.#listedUndosOf(id) : []) {
