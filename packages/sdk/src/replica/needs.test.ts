@@ -3,7 +3,7 @@
  * later update if the server refuses the one that it needs, and how updates are undone.
  */
 import { expect, test } from 'vitest';
-import { defineApp, mutation, table, unchecked } from '../model/index.js';
+import { defineApp, mutation, outcomeEffect, table, unchecked } from '../model/index.js';
 import type { Outcome, UpdateId } from '../protocol/index.js';
 import { committed, foreign, OneSpace, replicaId } from './testing/one-space.js';
 import { Primary } from './testing/primary.js';
@@ -207,6 +207,24 @@ test('an update that gets a new id still depends on the same updates, under thei
   expect(outcomes(one)).toEqual([
     { kind: 'rejected', code: 'dependency-refused', detail: { replica: 'fresh', seq: 1 } },
   ]);
+});
+
+test.each([
+  ['dependency-refused', true], ['dependency-unknown', false],
+])('an update is shown with %s after a snapshot that omits the former id of its refused order', (code, hasRow) => {
+  const one = open();
+  const { id } = one.mutate('order', order('a'));
+  one.mutate('pay', { id: 'p', order: 'a' });
+  one.write();
+  settle(one, 1, REFUSED);
+  one.space.reissue(replicaId('fresh'));
+  const { key, row } = outcomeEffect(id, { csn: 1, outcome: REFUSED });
+  const pages = hasRow ? [{ table: '.outcome', hash: 'x', rows: [[key, row]] as const }] : [];
+  one.space.receiveBase({
+    history: 'h', csn: 9, at: 90, lamport: 9, ledger: [], pages, outcomesSince: 0,
+  });
+  expect(outcomes(one)).toEqual([refusedBy(code, 1)]);
+  expect(payments(one)).toEqual([]);
 });
 
 /** A copy of this replica has reissued the first update, and the server has rejected it. */

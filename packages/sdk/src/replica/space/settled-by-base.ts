@@ -96,9 +96,12 @@ export class SettledByBase {
     return this.#facts.isComplete ? APPLIED : undefined;
   }
 
-  /** For each replica a number. We do not know the outcomes of its updates up to that number. */
-  get unknown(): readonly LedgerLine[] {
-    const { ledger, isComplete, before } = this.#facts;
+  /**
+   * For each replica a number. We do not know the outcomes of its updates up to that number.
+   * `ledger` must include our former ids, which the server may no longer list.
+   */
+  unknownIn(ledger: readonly LedgerLine[]): readonly LedgerLine[] {
+    const { isComplete, before } = this.#facts;
     if (!isComplete) return ledger;
     return ledger.map((line) => {
       const { replica, user } = line;
