@@ -4,6 +4,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import type { CommitEntry, Update } from '@oxbow/sdk/protocol';
+import type { Receipt } from '../../packages/sdk/src/replica/log/receipt.js';
 import { OneSpace } from '../../packages/sdk/src/replica/testing/one-space.js';
 import { Primary } from '../../packages/sdk/src/replica/testing/primary.js';
 import { shelfApp } from '../../packages/sdk/src/replica/testing/shelf-app.js';
@@ -17,6 +18,7 @@ class Laptop {
   readonly #sent: Update[] = [];
   readonly server = new Primary(shelfApp, 'h', { user: () => this.#user });
   readonly checks = new ShownChecks();
+  readonly receipts = new Set<Receipt>();
 
   get #screen() {
     return { device: 'laptop', space: 'shelves', replica: this.one.space, commits: this.server.entries };
@@ -26,6 +28,7 @@ class Laptop {
   put(id: string, { isDiskFull = false } = {}): void {
     const receipt = this.one.mutate('put', { id, shelf: id, rank: 0 });
     this.checks.wrote(this.#screen, receipt);
+    this.receipts.add(receipt);
     if (isDiskFull) this.one.space.stages.releaseUnsaved();
     else this.one.write();
     this.one.endTurn();
@@ -171,6 +174,14 @@ describe('a confirmed update that a restore takes away while its device is down'
     expect(() => laptop.check()).toThrow(/put me\/1 .* is missing/);
   });
 
+  test('must be reported if it was saved, although its page is discarded', () => {
+    const laptop = withCommit();
+    laptop.server.rollBack(0, 'restored');
+    laptop.openTabWith([]);
+    laptop.checks.pageCrashed(laptop.receipts);
+    expect(() => laptop.check()).toThrow(/put me\/1 .* is missing/);
+  });
+
   test('must be reported if the device has stored its commit', () => {
     const laptop = withCommit();
     laptop.one.write();
@@ -201,6 +212,41 @@ describe('a confirmed update that was sent unsaved, and that a restore takes awa
     laptop.one.write();
     laptop.server.rollBack(0, 'restored');
     laptop.restart();
+    expect(() => laptop.check()).toThrow(/put me\/1 .* is missing/);
+  });
+
+  test('need not be reported if its page is discarded after the next has started without it', () => {
+    const laptop = withFullDisk();
+    laptop.server.rollBack(0, 'restored');
+    laptop.openTabWith([]);
+    laptop.checks.pageCrashed(laptop.receipts);
+    expect(laptop.check().examined).toBe(0);
+  });
+
+  test('need not be reported if its page crashes before the next starts without it', () => {
+    const laptop = withFullDisk();
+    laptop.server.rollBack(0, 'restored');
+    laptop.checks.pageCrashed(laptop.receipts);
+    laptop.openTabWith([]);
+    expect(laptop.check().examined).toBe(0);
+  });
+
+  test('must be reported if a later page has shown its commit before its own is discarded', () => {
+    const laptop = withFullDisk();
+    laptop.openTabWith([]);
+    laptop.one.write();
+    laptop.one.restart();
+    laptop.receiveCommits();
+    laptop.checks.pageCrashed(laptop.receipts);
+    laptop.server.rollBack(0, 'restored');
+    expect(() => laptop.check()).toThrow(/put me\/1 .* is missing/);
+  });
+
+  test('must be reported if only another page is discarded', () => {
+    const laptop = withFullDisk();
+    laptop.server.rollBack(0, 'restored');
+    laptop.openTabWith([]);
+    laptop.checks.pageCrashed(new Set());
     expect(() => laptop.check()).toThrow(/put me\/1 .* is missing/);
   });
 

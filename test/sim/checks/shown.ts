@@ -35,6 +35,7 @@ export interface Screen {
 interface Made {
   readonly name: string;
   readonly device: string;
+  readonly receipt: Receipt;
   /** What its author had seen: so many commits of each history, and these pending updates. */
   readonly saw: { readonly commits: ReadonlyMap<readonly CommitEntry[], number>; readonly pending: readonly string[] };
   readonly sawAcross: readonly SeenAcross[];
@@ -42,6 +43,8 @@ interface Made {
   readonly attempt: readonly string[];
   /** The commits with which it was shown as committed, each in its list of commits. */
   readonly confirmed: Map<readonly CommitEntry[], CommitEntry>;
+  /** The keys of `confirmed` whose commit another page has not found in the device's store. */
+  readonly unstored: Set<readonly CommitEntry[]>;
   readonly conflicts: Map<string, Listed>;
   /** True if it was made after a restore. */
   readonly isNewWork: boolean;
@@ -100,7 +103,7 @@ export class ShownChecks {
     const made: Made = {
       name, device, saw: { commits: new Map([...lost, [commits, replica.isLoaded ? replica.csn : 0]]), pending }, attempt: rowsIn(shown[index]?.effects ?? []),
       sawAcross: entry === undefined ? [] : seenAcross(space, layers, entry),
-      confirmed: new Map(), conflicts: new Map(), isNewWork, ownCopy: 'in memory', isForgotten: false,
+      receipt, confirmed: new Map(), unstored: new Set(), conflicts: new Map(), isNewWork, ownCopy: 'in memory', isForgotten: false,
     };
     receipt.onChange(() => {
       if (receipt.stage === 'saved') made.ownCopy = 'saved';
@@ -130,6 +133,7 @@ export class ShownChecks {
       if (made?.device !== device) continue;
       this.#byId.set(`${space} ${updateKey(entry.id)} ${entry.body?.at}`, made);
       if (!made.confirmed.has(commits)) made.confirmed.set(commits, entry);
+      made.unstored.delete(commits);
     }
     if (before === undefined) this.#noteUnsaved(device, space, replica);
     if (before?.conflicts === conflicts && before.csn === csn) return;
@@ -172,10 +176,12 @@ export class ShownChecks {
     const pending = new Set(replica.tentative.map(nameOf));
     for (const made of this.#in(space).values()) {
       if (made.device !== device) continue;
-      if (!pending.has(made.name) && made.ownCopy !== 'gone') continue;
+      const isCommitForgotten = pending.has(made.name) || made.ownCopy === 'gone';
       for (const [commits, { csn }] of made.confirmed) {
         const isUnsaved = commits === stored ? csn > replica.csn : later.includes(commits);
-        if (isUnsaved) made.confirmed.delete(commits);
+        if (isUnsaved && isCommitForgotten) made.confirmed.delete(commits);
+        else if (isUnsaved) made.unstored.add(commits);
+        else if (commits === stored) made.unstored.delete(commits);
       }
     }
   }
@@ -201,6 +207,20 @@ export class ShownChecks {
     for (const all of this.#made.values()) {
       for (const made of all.values()) {
         if (made.device === device && made.ownCopy === 'in memory') made.ownCopy = 'gone';
+      }
+    }
+  }
+
+  /**
+   * The page that wrote these updates has crashed or was discarded, in a browser where only one
+   * page at a time has the store. If the user had left it, the next page has started already.
+   */
+  pageCrashed(receipts: ReadonlySet<Receipt>): void {
+    for (const all of this.#made.values()) {
+      for (const made of all.values()) {
+        if (!receipts.has(made.receipt) || made.ownCopy !== 'in memory') continue;
+        made.ownCopy = 'gone';
+        for (const commits of made.unstored) made.confirmed.delete(commits);
       }
     }
   }

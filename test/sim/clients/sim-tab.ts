@@ -457,6 +457,12 @@ export class SimTab implements Viewer, Customer {
   }
 
   crash(): void {
+    const { profile, setting } = this.#parts;
+    if (profile.isAlone) setting.shown.pageCrashed(this.#written);
+    this.#end();
+  }
+
+  #end(): void {
     this.process.crash();
     this.#driver.die();
     this.#parts.setting.serverless()?.gone(this.process);
@@ -471,7 +477,8 @@ export class SimTab implements Viewer, Customer {
     this.#trace('closes');
     this.#host.close(this.process.bound((result) => {
       if (result.ok) this.#mustBeSaved();
-      this.crash();
+      if (result.ok) this.#end();
+      else this.crash();
       closed();
     }));
   }
