@@ -100,3 +100,29 @@ test('if peers have brought an update of a copy, ours does not count as applied,
   expect(one.space.conflicts()).toMatchObject([{ args: { id: '1' }, outcome: { kind: 'unknown' } }]);
   expect([one.space.tentative.map(({ args }) => args), one.losses]).toMatchObject([[{ id: '2' }], ['cloned']]);
 });
+
+/** The outcomes of three waiting updates, of which a file has brought those from `firstSeq` on. */
+function outcomesAfterImport(firstSeq: number): string[] {
+  const one = new OneSpace(shelfApp);
+  const receipts = ['1', '2', '3'].map((id) => one.mutate('put', { id, shelf: 'a', rank: 0 }));
+  one.write();
+  const imported = one.space.tentative.filter(({ id }) => id.seq >= firstSeq);
+  const rows = imported.map(({ id, at }) => {
+    const { key, row } = outcomeEffect(id, { csn: id.seq, outcome: { kind: 'applied' }, madeAt: at });
+    return [key, row] as const;
+  });
+  const ledger = imported.slice(-1).map(({ id, lamport, at }) => ({ ...id, user: 'ann', lamport, madeAt: at }));
+  const pages = [{ table: '.outcome', hash: 'x', rows }];
+  one.space.receiveBase({ history: 'h', csn: 9, at: 9, lamport: 9, ledger, pages, outcomesSince: 0 });
+  expect(one.space.conflicts()).toHaveLength(firstSeq - 1);
+  return receipts.map(({ outcome }) => outcome.kind);
+}
+
+test('if a file has brought only our later updates, the earlier ones are `unknown`, because a copy may have used their numbers', () => {
+  expect(outcomesAfterImport(2)).toEqual(['unknown', 'applied', 'applied']);
+  expect(outcomesAfterImport(3)).toEqual(['unknown', 'unknown', 'applied']);
+});
+
+test('if a file has brought all our updates, they count as applied', () => {
+  expect(outcomesAfterImport(1)).toEqual(['applied', 'applied', 'applied']);
+});

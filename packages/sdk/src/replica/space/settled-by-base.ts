@@ -9,6 +9,8 @@
  * can also bring updates of both copies, so that the last one is ours and an earlier one is not.
  * The server then rejects the first update that follows one of the other copy with
  * `replica-cloned`, and the rows tell nothing about our updates before that number.
+ * A file can continue the other copy's numbers too, and the server can't detect that. So updates
+ * that came from a file prove nothing about the ones before them.
  */
 import { OUTCOME_TABLE, outcomeIn } from '../../model/index.js';
 import type { SettledOutcome, Tables } from '../../model/index.js';
@@ -61,9 +63,17 @@ export class SettledByBase {
       if (isRival(newest.update, { seq, lamport, madeAt })) continue;
       const own = facts.log.of(replica);
       if (mayHaveTwin(newest.update, own)) continue;
-      const fork = own.findLast(({ update }) => this.isSkipped(update.id));
+      const fork = own.findLast(({ update }) =>
+        this.isSkipped(update.id) || this.#isUnprovenBeforeImport(update));
       this.#knownAfter.set(replica, fork?.update.id.seq ?? 0);
     }
+  }
+
+  /** True if a file has brought the next number, and no row shows that this one is ours. */
+  #isUnprovenBeforeImport({ id, at }: Update): boolean {
+    const timeOf = (seq: number): number | undefined =>
+      outcomeIn(this.#facts.tables, { ...id, seq })?.madeAt;
+    return timeOf(id.seq + 1) !== undefined && timeOf(id.seq) !== at;
   }
 
   /** True if the server has used up this number without running any update. */
