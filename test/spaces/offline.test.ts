@@ -177,6 +177,25 @@ describe.concurrent('keepOffline', () => {
     expect(await kept.whenCurrent()).toMatchObject({ available: 21, refused: [] });
   });
 
+  test('deletes the first rows of a space if the right ends before their head is heard of', async ({ expect, onTestFinished }) => {
+    let pattern = '*';
+    const stage = await Stage.start(shop, { onTestFinished, rightsOf: () => ({ [pattern]: 'rw' }) });
+    const bob = await stage.device('bob');
+    const { machine } = bob[INSIDES].page.present;
+    await keepOffline(bob, ['page']).whenCurrent();
+    // The server's answers are held up, so the head stays absent.
+    machine.extend('observer', { frames: { heads: () => true } });
+    const page = await bob.open('page');
+    await page.mutate.hidden().until('committed');
+    page.close();
+    await until(() => expect(machine.spaces.size).toBe(0));
+    expect(await bob.stored()).toEqual(['page']);
+
+    pattern = 'home';
+    await stage.server.reauthorize('bob');
+    await until(async () => expect(await bob.stored()).toEqual([]));
+  });
+
   test('does not call a copy current that has commits which the server has lost', async ({ expect, onTestFinished }) => {
     const stage = await Stage.start(notes, { onTestFinished, server: { resetsDevices: false } });
     const addTo = async (names: readonly string[], id: string): Promise<void> => {

@@ -58,7 +58,7 @@ export interface Extension {
    */
   onRowsDropped?(open: OpenSpace, isForgotten: boolean): void;
   /** The space was dropped from memory. */
-  onClosed?(space: SpaceId): void;
+  onClosed?(space: SpaceId, open: OpenSpace): void;
   /**
    * The handlers of the extension's own kinds of frames, on any link. False leaves the frame to the
    * owner of the link. An `OxbowError` ends the link.

@@ -703,7 +703,7 @@ implements SessionOwner, SyncLinkOwner {
     this.#detach(open);
     this.spaces.delete(space);
     this.joint?.closed(space);
-    for (const extension of this.extensions) extension.onClosed?.(space);
+    for (const extension of this.extensions) extension.onClosed?.(space, open);
     if (this.#wayId(open) !== this.identity.replica) this.#dropUnusedSessions();
   }
 

@@ -175,6 +175,7 @@ export class Downloader<A extends AppDefinition> {
   #onNews(news: StoreNews): void {
     if (news.kind === 'replaced') this.#readStore();
     else if (news.kind === 'dropped') this.#plan.dropped(news.space);
+    else if (news.kind === 'closed') this.#plan.closed(news.space, news.rows);
     else return;
     this.#stepSoon();
   }

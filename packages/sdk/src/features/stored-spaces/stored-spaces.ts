@@ -13,6 +13,7 @@ import { forget } from './forget.js';
 import { LeaderTasks } from './leader-tasks.js';
 import { Recovery } from './recovery.js';
 import { Refresher, type Refresh, type Refreshed } from './refresh.js';
+import { rowsAt, type Position } from './stored.js';
 import { UnfinishedList } from './unfinished.js';
 
 /** What a tab tells all tabs of its browser, also itself. Unknown words are ignored. */
@@ -21,6 +22,8 @@ export type StoreNews =
   | { readonly kind: 'replaced' }
   /** The rows of the space were deleted. */
   | { readonly kind: 'dropped'; readonly space: SpaceId }
+  /** The space has left the leader tab's memory, and the store has these rows of it. */
+  | { readonly kind: 'closed'; readonly space: SpaceId; readonly rows: Position }
   /** A tab watches the heads of these spaces, and their copies are current. */
   | { readonly kind: 'watched'; readonly spaces: readonly SpaceId[] }
   /** The browser has agreed not to delete the store. */
@@ -69,6 +72,10 @@ export class StoredSpaces<A extends AppDefinition> {
     });
     host.machine.extend('stored-spaces', {
       onRowsDropped: ({ space }) => { if (host.isLeaderTab) this.tell({ kind: 'dropped', space }); },
+      onClosed: (space, { replica }) => {
+        const rows = rowsAt(replica.head);
+        if (rows && host.isLeaderTab && !host.isClosed) this.tell({ kind: 'closed', space, rows });
+      },
       forget: (space, done) => forget(host, space, done),
     });
     // reason: only this class uses the channel.

@@ -97,3 +97,19 @@ test('a refusal that crosses the return of the right is soon asked about again',
   for (const step of plan.next(0)) plan.finished(step, refused, 0);
   expect([plan.next(0).length, plan.next(4_000).length]).toEqual([0, 1]);
 });
+
+test.each([
+  ['is on the list', [ROOMS], undefined, 'rows'],
+  ['has left the list', [], undefined, 'check'],
+  ['was refused', [ROOMS], { code: 'access-ended', message: '' }, 'rows'],
+] as const)('a space that %s is asked about if it gets its first rows while its head stays absent', (_, names, refusal, need) => {
+  const plan = new DownloadPlan({ withFiles: false, stepsMax: 1, headOf: () => 'absent' });
+  plan.setNames(new Set([ROOMS]));
+  plan.storeRead([]);
+  for (const step of plan.next(0)) plan.finished(step, { rows: undefined, hasFiles: false, refusal }, 0);
+  plan.setNames(new Set(names));
+  expect(plan.next(5_000)).toEqual([]);
+
+  plan.closed(ROOMS, FIFTH);
+  expect(plan.next(5_000)).toMatchObject([{ need }]);
+});

@@ -186,6 +186,19 @@ export class DownloadPlan {
     this.#review(space);
   }
 
+  /**
+   * The space has left the memory with these rows. If they are its first, the watch may never tell
+   * of them, because the head stays absent when the right ends before the server's next answer.
+   */
+  closed(space: SpaceId, rows: Position): void {
+    const entry = this.#entries.get(space);
+    if (entry === undefined || this.#isStored(space)) return;
+    this.#moved.set(space, rows);
+    // The rows show that the refusal is out of date.
+    if (entry.refusal !== undefined) entry.notBeforeMs = 0;
+    this.#review(space);
+  }
+
   headChanged(space: SpaceId): void {
     const entry = this.#entries.get(space);
     if (entry === undefined) return;
@@ -333,7 +346,7 @@ export class DownloadPlan {
     const head = this.#config.headOf(space);
     const isBehind = this.#isBehind(space, entry, head);
     if (!entry.isListed) {
-      const mayHaveRows = rows !== undefined || !entry.isAsked;
+      const mayHaveRows = this.#isStored(space) || !entry.isAsked;
       // Another tab may still have the space on its list, and have fetched this commit.
       const isFetched = typeof head === 'object' && endsWith(this.#moved.get(space), head);
       return mayHaveRows && head !== undefined && isBehind && !isFetched ? 'check' : undefined;
@@ -346,8 +359,12 @@ export class DownloadPlan {
 
   #isBehind(space: SpaceId, { isAsked }: Entry, head: Head): boolean {
     if (typeof head === 'object') return !this.#hasRows(space, head);
-    const isStored = this.#copies?.has(space) === true || this.#moved.has(space);
+    const isStored = this.#isStored(space);
     return isStored ? head === 'absent' : !isAsked;
+  }
+
+  #isStored(space: SpaceId): boolean {
+    return this.#copies?.has(space) === true || this.#moved.has(space);
   }
 
   /** A server that has gone back gives the numbers of lost commits to new ones. */
