@@ -7,7 +7,7 @@
  * 2. A journal belongs to one leadership and one share of the partitions. Whenever other nodes may
  *    have made commits in its spaces, a new journal begins.
  * 3. A mark is answered after the list, under the conditions of past-reads.ts. It does not wait for
- *    transactions, but names their spaces.
+ *    transactions or erasures, but names their spaces.
  * 4. Every question is answered in time, however slow the store is. The next question then waits
  *    for the same read, because a new one would be just as late.
  * 5. A watch ends with its link, which may be sooner than a slow read. So the leader keeps such a

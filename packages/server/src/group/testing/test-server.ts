@@ -92,6 +92,8 @@ export class TestServer {
   readonly foreign = new Set<string>();
   /** Messages for the leaders of other groups that were not delivered yet. */
   readonly said: { readonly to: SpaceId; readonly text: string }[] = [];
+  /** By default, the store fails to list heads. */
+  readHeads: GroupOutputs['readHeads'] = (_ask, done) => done(undefined);
   #nextLink = 1;
   #isTurnAsked = false;
   #verifying: (() => void)[] = [];
@@ -287,7 +289,7 @@ export class TestServer {
       loadUnsettled: (leadership) => this.log.flushed(() => this.store.unsettled((records) =>
         this.machine.unsettledLoaded(leadership, records, this.now))),
       readPast: (tag) => this.machine.pastRead(tag, { kind: 'off' }, this.now),
-      readHeads: (_ask, done) => done(undefined),
+      readHeads: (ask, done) => this.readHeads(ask, done),
       propose: (payload, tag) => this.propose(payload, tag),
       apply: (slot, batches) =>
         this.log.flushed(() =>
