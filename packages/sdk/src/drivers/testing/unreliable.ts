@@ -1,4 +1,5 @@
 /** A storage for tests of pages that are left during a write. */
+import { OxbowError } from '../../protocol/index.js';
 import type { Done, Storage, Store } from '../storage/storage.js';
 
 /**
@@ -7,15 +8,18 @@ import type { Done, Storage, Store } from '../storage/storage.js';
  */
 export type LastWrite = 'unconfirmed' | 'lost';
 
-/** A store whose writes end in that way as long as `fate` returns one. */
-export function unreliable(storage: Storage, fate: () => LastWrite | undefined): Storage {
+/** A store whose writes end in that way, or fail with an error, as long as `fate` returns one. */
+export function unreliable(
+  storage: Storage, fate: () => LastWrite | OxbowError | undefined,
+): Storage {
   const opened = (done: Done<Store>): Done<Store> => (result) => {
     if (result.ok) {
       const store = result.value;
       const write = store.write.bind(store);
       store.write = (ops, written, unless) => {
         const end = fate();
-        if (end !== 'lost') write(ops, end === undefined ? written : () => undefined, unless);
+        if (end instanceof OxbowError) queueMicrotask(() => written({ ok: false, error: end }));
+        else if (end !== 'lost') write(ops, end === undefined ? written : () => undefined, unless);
       };
     }
     done(result);

@@ -7,6 +7,8 @@ import { systemClock } from '../../drivers/system-clock.js';
 import { FakeBrowser, type FakePage } from '../../drivers/testing/fake-browser.js';
 import { unreliable, type LastWrite } from '../../drivers/testing/unreliable.js';
 import { memoryTransport } from '../../drivers/transport/transport-memory.js';
+import { OxbowError } from '../../protocol/index.js';
+import { unsavedLeaveMs } from '../../protocol/data/limits.js';
 import { pageEndsKey } from '../../replica/disk/store-keys.js';
 import { shelfApp as app } from '../../replica/testing/shelf-app.js';
 import type { Replica } from '../../api/replica.js';
@@ -38,12 +40,16 @@ function scene(isShared: boolean, over = (storage: Storage): Storage => storage)
   const server = new TestServer(app);
   const name = `returning-${++stores}`;
   const reports: string[] = [];
+  const messages: string[] = [];
   const begin = () => {
     const page = browser.open();
     const link = memoryTransport({ clock: systemClock, accept: server.accept });
     const replica = openReplica({
       app, storage: over(indexedDb(name)), offline: true, sync: isShared ? [link, tabs()] : [link],
-      onReport: ({ code }) => reports.push(code),
+      onReport({ code, message }) {
+        reports.push(code);
+        messages.push(message);
+      },
     });
     return { page, replica };
   };
@@ -72,7 +78,7 @@ function scene(isShared: boolean, over = (storage: Storage): Storage => storage)
     replica.goOnline();
     await vi.waitFor(() => expect(room.pending().length).toBe(0), WAIT);
   };
-  return { browser, server, name, reports, begin, open, settleAll, comeBack };
+  return { browser, server, name, reports, messages, begin, open, settleAll, comeBack };
 }
 
 /** Overwrites a record of a store that no page has open. */
@@ -348,6 +354,61 @@ describe('a tab that was left before the tab with the disk had saved its update'
   });
 
   it('sends the update again if no other tab had received it', () => leftTab(false));
+});
+
+describe.each([['with tabs()', true], ['without tabs()', false]])('a page %s that returns after a restore', (_with, isShared) => {
+  afterEach(() => vi.useRealTimers());
+
+  /**
+   * The page makes three commits, of which the restore keeps `keptCount`, and another page gives
+   * the store the new history. Returns the conflicts and the warnings that the user gets.
+   */
+  async function returnAfterRestore(disk: 'works' | 'fills up', keptCount: number) {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date', 'performance'], shouldAdvanceTime: true });
+    let failure: OxbowError | undefined;
+    const { open, server, reports, messages } = scene(isShared, (storage) => unreliable(storage, () => failure));
+    const first = await open();
+    first.replica.goOnline();
+    await first.room.mutate.put(item('a')).until('committed');
+    await save(first, 'b');
+    await vi.waitFor(() => expect(first.room.pending()).toEqual([]), WAIT);
+
+    if (disk === 'fills up') failure = new OxbowError('store-full', 'The disk is full.');
+    const last = first.room.mutate.put(item('c'));
+    await vi.advanceTimersByTimeAsync(3 * unsavedLeaveMs);
+    await last.until('committed');
+    await first.page.leave();
+    failure = undefined;
+
+    server.history = 'restored';
+    server.space('room').primary.rollBack(keptCount, 'restored');
+    const second = await open();
+    second.replica.goOnline();
+    const kept = ['a', 'b', 'c'].slice(0, keptCount);
+    await vi.waitFor(() => expect(second.items()).toEqual(kept), WAIT);
+    await second.room.mutate.put(item('d')).until('committed');
+    await second.replica.close();
+
+    first.page.comeBack();
+    await vi.waitFor(() => expect(first.items()).toEqual([...kept, 'd']), WAIT);
+    const conflicts = first.room.conflicts.map(({ outcome }) => outcome.kind);
+    await first.replica.close();
+    return { conflicts, warnings: messages.filter((_, index) => reports[index] === 'updates-rolled-back') };
+  }
+
+  it('reports the loss of a commit that it could never save', async () => {
+    const { warnings } = await returnAfterRestore('fills up', 2);
+    expect(warnings).toEqual([expect.stringContaining('has lost 1 of your updates')]);
+  });
+
+  it('gives no warning if the new history has that commit', async () => {
+    const { warnings } = await returnAfterRestore('fills up', 3);
+    expect(warnings).toEqual([]);
+  });
+
+  it('adds no warning to the conflict of a lost commit that it has saved', async () => {
+    expect(await returnAfterRestore('works', 2)).toEqual({ conflicts: ['rolled-back'], warnings: [] });
+  });
 });
 
 describe('signing out', () => {

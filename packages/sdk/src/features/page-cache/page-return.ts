@@ -9,13 +9,15 @@ import type { Storage } from '../../drivers/storage/storage.js';
 import { failed, storeDeleted } from '../../drivers/storage/store-queue.js';
 import type { AppDefinition } from '../../model/index.js';
 import {
-  isForeign, isRival, type OxbowError, type SpaceId, type UpdateId,
+  isForeign, isRival, realHistory, updateKey, type OxbowError, type SpaceId, type UpdateId,
 } from '../../protocol/index.js';
 import { returnRetriesMax, returnRetryMs } from '../../protocol/data/limits.js';
 import { catchUp } from '../tabs/machine/bring-together.js';
 import type { LogEntry } from '../../replica/log/log.js';
+import { ownCommits } from '../../replica/identity/own-commits.js';
 import { settledEntry } from '../../replica/identity/parted-receipts.js';
 import { reissued } from '../../replica/identity/reissue.js';
+import { forgottenError } from '../../replica/identity/rolled-back.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
 import { CarriedUpdate } from '../export/carried-update.js';
 import type { HostConfig } from '../../host/host-config.js';
@@ -123,9 +125,39 @@ function handOver<A extends AppDefinition>(
   const { undos, history } = now.insides.state;
   undos.takeOver(replica.insides.state.undos, history === replica.head.history);
   if (isSameHistory && replica.csn > now.csn) catchUp(now, replica);
+  reportLostCommits(replica, now);
   bringUnsaved(replica, now);
   for (const id of acknowledged.values()) now.accept(id);
   now.takeViewersOf(replica);
+}
+
+/**
+ * If the store has another history, reports the page's own commits that it is not proven to know.
+ * A page whose disk fails sends its updates unsaved, so no other page can notice their loss.
+ */
+function reportLostCommits<A extends AppDefinition>(
+  former: SpaceReplica<A>, now: SpaceReplica<A>,
+): void {
+  const before = former.insides.state;
+  const { history, pageEnds, ledger, ids } = now.insides.state;
+  if (!isForeign(realHistory(before.history), realHistory(history))) return;
+  const committed = ownCommits(before).flatMap(({ id, lamport, body, outcome }) =>
+    (body === undefined ? [] : { update: { ...body, id, lamport }, outcome }));
+  const made = new Map([...committed, ...before.layers.log.entries]
+    .map(({ update }) => [updateKey(update.id), update]));
+  // A page numbers its updates without gaps, so one that is known proves the earlier ones too.
+  const known = [...pageEnds, ...ledger.lines()].filter((end) => {
+    const update = made.get(updateKey(end));
+    return update !== undefined && update.at === end.madeAt && update.lamport === end.lamport;
+  });
+  const unknown = committed.filter(({ update, outcome }) => outcome.kind !== 'rejected'
+    && !known.some(({ replica, seq }) => replica === update.id.replica && seq >= update.id.seq)
+    && new CarriedUpdate(update, now).presentId === undefined);
+  if (unknown.length === 0) return;
+  // If the store still has an id that the page has left, its history may be the older one.
+  const isStoreBehind = before.ids.former.includes(ids.profile);
+  const lost = unknown.filter(({ update: { id } }) => id.seq > ledger.seqOf(id.replica));
+  now.insides.owner.report(forgottenError(isStoreBehind ? 0 : lost.length));
 }
 
 /**
