@@ -325,6 +325,31 @@ describe('updates whose records name each other in circles', () => {
     expect(pending()).toEqual([0, 0, 0]);
   });
 
+  it('keep their order if only the ranks of independent replicas look like a circle', () => {
+    const { server, ann, bring, pending } = importer('a', 'b', 'c');
+    bring('c/phone/1', 'lost/phone/1');
+    bring('c/phone/2', 'lost-too/phone/1');
+    bring('b/laptop/1', 'a/phone/1');
+    bring('b/phone/1', 'c/phone/2');
+    bring('a/phone/1', 'b/phone/1');
+    ann.online();
+    pass(server, [ann], 16);
+    expect(pending()).toEqual([1, 2, 1]);
+    pass(server, [ann], 20);
+    expect(pending()).toEqual([0, 0, 0]);
+  });
+
+  it('go on if the circle lacks the first waiting update of each space', () => {
+    const { server, ann, bring, pending } = importer('a', 'b');
+    bring('a/laptop/1', 'b/phone/1');
+    bring('b/laptop/1', 'a/phone/1');
+    bring('a/phone/1', 'b/phone/1');
+    bring('b/phone/1', 'a/phone/1');
+    ann.online();
+    pass(server, [ann], 14);
+    expect(pending()).toEqual([0, 0]);
+  });
+
   it('do not let the update of another replica go first, which only waits behind the circle', () => {
     const { server, ann, bring, pending } = importer('a', 'b');
     bring('a/phone/1', 'b/phone/1');

@@ -18,7 +18,9 @@ import type { Standing } from '../../../model/index.js';
 import { reconnectMsMax, stallMs } from '../../../protocol/data/limits.js';
 import { DelayedUpdates } from '../../../protocol/exchange/delayed-updates.js';
 import { byReplica, updateKey } from '../../../protocol/index.js';
-import type { Delays, Predecessor, Sending, SpaceId, Update } from '../../../protocol/index.js';
+import type {
+  Delays, Predecessor, ReplicaId, Sending, SpaceId, Update,
+} from '../../../protocol/index.js';
 import { keptCommitsWith } from '../../../replica/log/kept-by-id.js';
 import type { LogEntry } from '../../../replica/log/log.js';
 import type { AuthorOrder, ReplicaMachine } from '../../../replica/machine.js';
@@ -46,7 +48,7 @@ type Verdict = 'waits' | 'dropped' | Predecessor;
 
 type SpaceState = OpenSpace['replica']['insides']['state'];
 
-/** Why the first waiting update of a space is not sent. */
+/** Why the first waiting update of a replica in a space is not sent. */
 interface Blocked {
   readonly entry: LogEntry;
   readonly by: SpaceId;
@@ -58,7 +60,7 @@ export class SendOrder implements AuthorOrder {
   readonly overtaking: Overtaking;
   readonly #machine: ReplicaMachine;
   readonly #predecessors: Predecessors;
-  readonly #blocked = new Map<SpaceId, Blocked>();
+  readonly #blocked = new Map<SpaceId, Map<ReplicaId, Blocked>>();
   /** Since when the predecessor of an update has looked as if it might never come. */
   readonly #doubts = new WeakMap<LogEntry, number>();
   /** For a space, the others for which it has waited in vain. Later updates do not wait again. */
@@ -130,7 +132,8 @@ export class SendOrder implements AuthorOrder {
       if (verdict !== 'dropped') follows.push(verdict);
     }
     if (entry.isAwaited && this.#waitsForEarlierWork({ home, entry }, link)) return undefined;
-    if (this.#blocked.get(home)?.entry === entry) this.#blocked.delete(home);
+    const blocked = this.#blocked.get(home);
+    if (blocked?.get(update.id.replica)?.entry === entry) blocked.delete(update.id.replica);
     if (recorded.length === 0) return entry.update;
     return { ...entry.update, order: { ...entry.update.order, follows } };
   }
@@ -369,10 +372,11 @@ export class SendOrder implements AuthorOrder {
   }
 
   #waits({ home, entry }: Placed, by: SpaceId, unsent?: LogEntry): 'waits' {
-    // The updates of several tabs wait side by side. Only the first ones surely show a circle.
-    const first = this.#blocked.get(home)?.entry;
+    const { replica } = entry.update.id;
+    const blocked = this.#blocked.get(home) ?? new Map<ReplicaId, Blocked>();
+    const first = blocked.get(replica)?.entry;
     const isFirst = first === undefined || first.removed || entry.rank <= first.rank;
-    if (isFirst) this.#blocked.set(home, { entry, by, unsent });
+    if (isFirst) this.#blocked.set(home, blocked.set(replica, { entry, by, unsent }));
     this.deadlineMs = Math.min(this.deadlineMs, this.#machine.now + LOOK_MS);
     return 'waits';
   }
@@ -397,13 +401,19 @@ export class SendOrder implements AuthorOrder {
     this.#givenUp.set(home, (this.#givenUp.get(home) ?? new Set<SpaceId>()).add(space));
   }
 
+  /** The updates of several replicas wait side by side. The oldest comes first. */
+  #blockedIn(home: SpaceId): readonly Blocked[] {
+    return [...this.#blocked.get(home)?.values() ?? []].filter(({ entry }) => !entry.removed)
+      .sort((a, b) => a.entry.rank - b.entry.rank);
+  }
+
   /** What the space waits for, then what that one waits for, and so on. Each space at most once. */
   #chainOf(home: SpaceId): readonly Blocked[] {
     const chain = new Set<Blocked>();
-    let next = this.#blocked.get(home);
-    while (next !== undefined && !next.entry.removed && !chain.has(next)) {
+    let next = this.#blockedIn(home).at(0);
+    while (next !== undefined && !chain.has(next)) {
       chain.add(next);
-      next = this.#blocked.get(next.by);
+      next = this.#blockedIn(next.by).at(0);
     }
     return [...chain];
   }
@@ -415,25 +425,46 @@ export class SendOrder implements AuthorOrder {
    */
   #isStuckBehind(earlier: Placed, later: Placed): boolean {
     const reached = [earlier];
-    const visited = new Set<SpaceId>();
-    for (const { home, entry } of reached) {
-      if (home === later.home) {
-        if (entry.rank >= later.entry.rank) return true;
-        continue;
+    const visited = new Set<Blocked>();
+    for (const placed of reached) {
+      const { home } = placed;
+      if (home === later.home && this.#buildsOn(placed, later.entry)) return true;
+      for (const blocked of this.#blockedIn(home)) {
+        const { entry, by, unsent } = blocked;
+        if (unsent === undefined || visited.has(blocked)) continue;
+        if (!this.#buildsOn(placed, entry)) continue;
+        visited.add(blocked);
+        const before = { home: by, entry: unsent };
+        // A forbidden space sends nothing, so only its log shows what its updates wait for. A peer
+        // may have made up its record, and the wait for it ends anyway (`#abandons`).
+        const isOwnOrder = entry.isAwaited && unsent.isAwaited;
+        const isForbidden = by !== later.home && lacksRight(this.#refusalOf(by));
+        const next = isOwnOrder && isForbidden
+          ? this.overtaking.awaitedBeyond(before, { home, entry })
+          : [before];
+        for (const one of next) reached.push(one);
       }
-      const blocked = this.#blocked.get(home);
-      if (blocked?.unsent === undefined || blocked.entry.removed) continue;
-      if (entry.rank < blocked.entry.rank || visited.has(home)) continue;
-      visited.add(home);
-      const before = { home: blocked.by, entry: blocked.unsent };
-      // A forbidden space sends nothing, so only its log shows what its updates wait for. A peer
-      // may have made up its record, and the wait for it ends anyway (`#abandons`).
-      const isOwnOrder = blocked.entry.isAwaited && before.entry.isAwaited;
-      const isForbidden = before.home !== later.home && lacksRight(this.#refusalOf(before.home));
-      const next = isOwnOrder && isForbidden
-        ? this.overtaking.awaitedBeyond(before, { home, entry: blocked.entry })
-        : [before];
-      for (const one of next) reached.push(one);
+    }
+    return false;
+  }
+
+  /**
+   * True if the update is `base`, or `DelayedUpdates` keeps it behind `base`, which has the same
+   * home. A higher rank is not enough, because updates that do not know each other go in any order.
+   */
+  #buildsOn({ home, entry }: Placed, base: LogEntry): boolean {
+    const state = this.#stateOf(home);
+    const { replica: baseReplica, seq: baseSeq } = base.update.id;
+    const reached = new Set([entry]);
+    for (const { rank, update: { id, context } } of reached) {
+      if (rank < base.rank) continue;
+      if (id.replica === baseReplica || (context.vector[baseReplica] ?? 0) >= baseSeq) return true;
+      for (const [replica, seq] of byReplica({ ...context.vector, [id.replica]: id.seq - 1 })) {
+        // A context may name more updates of a replica than this device has.
+        const before = state?.held({ replica, seq })
+          ?? state?.held({ replica, seq: Math.min(seq, state.summary.vector[replica] ?? 0) });
+        if (before !== undefined) reached.add(before);
+      }
     }
     return false;
   }
