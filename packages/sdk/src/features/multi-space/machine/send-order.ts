@@ -19,7 +19,7 @@ import { reconnectMsMax, stallMs } from '../../../protocol/data/limits.js';
 import { DelayedUpdates } from '../../../protocol/exchange/delayed-updates.js';
 import { byReplica, updateKey } from '../../../protocol/index.js';
 import type {
-  Delays, Predecessor, ReplicaId, Sending, SpaceId, Update,
+  Delays, Predecessor, ReplicaId, Sending, SpaceId, Update, VersionVector,
 } from '../../../protocol/index.js';
 import { keptCommitsWith } from '../../../replica/log/kept-by-id.js';
 import type { LogEntry } from '../../../replica/log/log.js';
@@ -459,7 +459,8 @@ export class SendOrder implements AuthorOrder {
     for (const { rank, update: { id, context } } of reached) {
       if (rank < base.rank) continue;
       if (id.replica === baseReplica || (context.vector[baseReplica] ?? 0) >= baseSeq) return true;
-      for (const [replica, seq] of byReplica({ ...context.vector, [id.replica]: id.seq - 1 })) {
+      const known: VersionVector = { ...context.vector, [id.replica]: id.seq - 1 };
+      for (const [replica, seq] of byReplica(known)) {
         // A context may name more updates of a replica than this device has.
         const before = state?.held({ replica, seq })
           ?? state?.held({ replica, seq: Math.min(seq, state.summary.vector[replica] ?? 0) });
