@@ -113,3 +113,23 @@ test.each([
   plan.closed(ROOMS, FIFTH);
   expect(plan.next(5_000)).toMatchObject([{ need }]);
 });
+
+test.each([
+  ['is not checked if another tab has fetched its head', 6, []],
+  ['is checked if the store lacks its head', 5, [{ need: 'check' }]],
+] as const)('after a reconnect, a space that has left the list %s', (_, storedCsn, steps) => {
+  let head: Head = FIFTH;
+  const plan = new DownloadPlan({ withFiles: false, stepsMax: 1, headOf: () => head });
+  plan.setNames(new Set([ROOMS]));
+  plan.storeRead([[ROOMS, { rows: FIFTH, files: undefined }]]);
+  plan.setNames(new Set());
+
+  // The head arrives before the store has been read again.
+  plan.watchBegan();
+  head = { ...FIFTH, csn: 6 };
+  plan.headChanged(ROOMS);
+  expect(plan.next(0)).toEqual([]);
+
+  plan.storeCompared([[ROOMS, { rows: { ...FIFTH, csn: storedCsn }, files: undefined }]]);
+  expect(plan.next(0)).toMatchObject(steps);
+});

@@ -113,6 +113,8 @@ export class DownloadPlan {
   readonly #moved = new Map<SpaceId, Position>();
   /** Rises whenever the server or the store may have become another one. */
   #era = 0;
+  /** True from the start of a watch until the store has been read again. */
+  #isComparing = false;
   readonly #due: Record<Need, Set<SpaceId>> =
     { rows: new Set(), files: new Set(), check: new Set() };
   /** Spaces that must be looked at again after their pause. */
@@ -166,6 +168,7 @@ export class DownloadPlan {
 
   storeRead(copies: Iterable<readonly [SpaceId, StoredCopy]>): void {
     this.#copies = new Map(copies);
+    this.#isComparing = false;
     for (const space of this.#dropped) this.#copies.delete(space);
     this.#dropped.clear();
     for (const space of this.#running.keys()) this.#dropped.add(space);
@@ -212,6 +215,7 @@ export class DownloadPlan {
   /** The server may have other data now, so its earlier answers no longer count. */
   watchBegan(): void {
     this.#era += 1;
+    this.#isComparing = true;
     for (const entry of this.#entries.values()) {
       if (entry.refusal === undefined) entry.notBeforeMs = 0;
     }
@@ -219,6 +223,7 @@ export class DownloadPlan {
 
   /** The store was read again after `watchBegan`. Steps and deletions may have overtaken that. */
   storeCompared(copies: Iterable<readonly [SpaceId, StoredCopy]>): void {
+    this.#isComparing = false;
     for (const [space, { rows }] of copies) {
       if (rows && !endsWith(this.#copies?.get(space)?.rows, rows)) this.#moved.set(space, rows);
     }
@@ -348,8 +353,9 @@ export class DownloadPlan {
     if (!entry.isListed) {
       const mayHaveRows = this.#isStored(space) || !entry.isAsked;
       // Another tab may still have the space on its list, and have fetched this commit.
-      const isFetched = typeof head === 'object' && endsWith(this.#moved.get(space), head);
-      return mayHaveRows && head !== undefined && isBehind && !isFetched ? 'check' : undefined;
+      const mayBeFetched = typeof head === 'object'
+        && (this.#isComparing || endsWith(this.#moved.get(space), head));
+      return mayHaveRows && head !== undefined && isBehind && !mayBeFetched ? 'check' : undefined;
     }
     // Only an exchange takes a space that was ahead of the server off `replica.unfinished`.
     const wasAhead = entry.failure?.code === 'history-ahead';
