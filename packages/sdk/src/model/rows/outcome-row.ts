@@ -28,18 +28,20 @@ export interface SettledOutcome {
   readonly madeAt?: number | undefined;
   /** The history in which the update has run. Set only if it may also have run in a lost one. */
   readonly history?: string | undefined;
+  /** Set if `madeAt` is stored because a peer has brought the update, and not a file. */
+  readonly isFromPeer?: true | undefined;
 }
 
 const keyOf = (id: UpdateId): KeyText => keyText(updateKey(id));
 
 export const outcomeEffect = (
-  id: UpdateId, { csn, outcome, madeAt, history }: SettledOutcome,
+  id: UpdateId, { csn, outcome, madeAt, history, isFromPeer }: SettledOutcome,
 ): Effect & { readonly row: Row } => ({
   table: OUTCOME_TABLE,
   key: keyOf(id),
   row: {
     csn, replica: id.replica, ...(madeAt === undefined ? {} : { madeAt }),
-    ...(history === undefined ? {} : { history }), ...outcome,
+    ...(history === undefined ? {} : { history }), ...(isFromPeer && { isFromPeer }), ...outcome,
   },
 });
 
@@ -50,12 +52,14 @@ export const outcomeEffect = (
 export function outcomeIn(
   rows: { row(table: string, key: KeyText): Row | undefined }, id: UpdateId,
 ): SettledOutcome | undefined {
-  const { csn, madeAt: at, history, ...said } = rows.row(OUTCOME_TABLE, keyOf(id)) ?? {};
+  const { csn, madeAt: at, history, isFromPeer, ...said } =
+    rows.row(OUTCOME_TABLE, keyOf(id)) ?? {};
   const outcome = outcomeOf(said);
   if (typeof csn !== 'number' || outcome === undefined) return undefined;
   return {
     csn, outcome, madeAt: typeof at === 'number' ? at : undefined,
     history: typeof history === 'string' ? history : undefined,
+    isFromPeer: isFromPeer === true || undefined,
   };
 }
 

@@ -101,20 +101,20 @@ test('if peers have brought an update of a copy, ours does not count as applied,
   expect([one.space.tentative.map(({ args }) => args), one.losses]).toMatchObject([[{ id: '2' }], ['cloned']]);
 });
 
-/** The outcomes of three waiting updates, of which a file has brought those from `firstSeq` on. */
-function outcomesAfterImport(firstSeq: number): string[] {
+/** The outcomes of three waiting updates. A file or a peer has brought those from `firstSeq` on. */
+function outcomesAfterImport(firstSeq: number, isFromPeer?: true): string[] {
   const one = new OneSpace(shelfApp);
   const receipts = ['1', '2', '3'].map((id) => one.mutate('put', { id, shelf: 'a', rank: 0 }));
   one.write();
   const imported = one.space.tentative.filter(({ id }) => id.seq >= firstSeq);
   const rows = imported.map(({ id, at }) => {
-    const { key, row } = outcomeEffect(id, { csn: id.seq, outcome: { kind: 'applied' }, madeAt: at });
+    const { key, row } = outcomeEffect(id, { csn: id.seq, outcome: { kind: 'applied' }, madeAt: at, isFromPeer });
     return [key, row] as const;
   });
   const ledger = imported.slice(-1).map(({ id, lamport, at }) => ({ ...id, user: 'ann', lamport, madeAt: at }));
   const pages = [{ table: '.outcome', hash: 'x', rows }];
   one.space.receiveBase({ history: 'h', csn: 9, at: 9, lamport: 9, ledger, pages, outcomesSince: 0 });
-  expect(one.space.conflicts()).toHaveLength(firstSeq - 1);
+  expect(one.space.conflicts()).toHaveLength(isFromPeer ? 0 : firstSeq - 1);
   return receipts.map(({ outcome }) => outcome.kind);
 }
 
@@ -125,4 +125,8 @@ test('if a file has brought only our later updates, the earlier ones are `unknow
 
 test('if a file has brought all our updates, they count as applied', () => {
   expect(outcomesAfterImport(1)).toEqual(['applied', 'applied', 'applied']);
+});
+
+test('if a peer has brought our later updates to a restored server, the earlier ones count as applied', () => {
+  expect(outcomesAfterImport(2, true)).toEqual(['applied', 'applied', 'applied']);
 });

@@ -71,9 +71,9 @@ export class SettledByBase {
 
   /** True if a file has brought the next number, and no row shows that this one is ours. */
   #isUnprovenBeforeImport({ id, at }: Update): boolean {
-    const timeOf = (seq: number): number | undefined =>
-      outcomeIn(this.#facts.tables, { ...id, seq })?.madeAt;
-    return timeOf(id.seq + 1) !== undefined && timeOf(id.seq) !== at;
+    const { tables } = this.#facts;
+    const next = outcomeIn(tables, { ...id, seq: id.seq + 1 });
+    return next?.madeAt !== undefined && !next.isFromPeer && outcomeIn(tables, id)?.madeAt !== at;
   }
 
   /** True if the server has used up this number without running any update. */

@@ -219,7 +219,9 @@ export class Outcomes {
     // same id for another update. The time in the row tells which of the two it is about.
     const madeAt = body?.rescued === true || rerun?.isFromPeer === true ? body?.at : undefined;
     if (outcome.kind === 'applied' && madeAt === undefined && rerun === undefined) return;
-    this.#keep(id, { csn, outcome, madeAt, history: rerun?.history });
+    // A file can continue the numbers of a copy unnoticed, so the author must know which it was.
+    const isFromPeer = rerun?.isFromPeer === true && body?.rescued !== true ? true : undefined;
+    this.#keep(id, { csn, outcome, madeAt, history: rerun?.history, isFromPeer });
     this.#hasUrgentRow ||= rerun !== undefined;
   }
 

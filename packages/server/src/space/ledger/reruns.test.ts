@@ -24,11 +24,11 @@ const update: Update = {
 };
 
 /** Returns the outcome that is stored along with the update's commit, and so survives a crash. */
-function storedOutcome(history: string, broughtBy: 'peer' | 'author') {
+function storedOutcome(history: string, broughtBy: 'peer' | 'author', sent = update) {
   const config = { app: testApp, code: new AppCode(), limits, history };
   const actor = new SpaceActor(spaceOf('team'), config, undefined);
   const author = { replica, user: 'ann', mayWrite: true, isCertified: broughtBy === 'peer' };
-  expect(actor.intake(update, author, 10).kind).toBe('executed');
+  expect(actor.intake(sent, author, 10).kind).toBe('executed');
   const tables = new Tables(testApp);
   for (const { entry } of actor.keepOutcomes(10)) tables.apply(entry.effects);
   return outcomeIn(tables, update.id);
@@ -37,6 +37,11 @@ function storedOutcome(history: string, broughtBy: 'peer' | 'author') {
 describe('an applied update that names no history', () => {
   test('has its outcome and time stored if a peer brings it to a restored server', () => {
     expect(storedOutcome(restored, 'peer'))
+      .toEqual({ csn: 1, outcome: { kind: 'applied' }, madeAt: 5, history: restored, isFromPeer: true });
+  });
+
+  test('does not count as brought by a peer if it came from a file', () => {
+    expect(storedOutcome(restored, 'peer', { ...update, rescued: true }))
       .toEqual({ csn: 1, outcome: { kind: 'applied' }, madeAt: 5, history: restored });
   });
 
