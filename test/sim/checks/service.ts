@@ -58,6 +58,7 @@ export interface Customer {
   readonly name: string;
   readonly host: ReplicaHost<typeof app> | undefined;
   readonly openSpaces: readonly string[];
+  readonly isDiskStalled?: boolean;
   /** Makes one update. With `isPlain`, it uses no other space and depends on no other update. */
   writeIn(space: string, isPlain: boolean): Receipt;
 }
@@ -75,6 +76,8 @@ interface Duty {
   readonly isMet: () => boolean;
   /** True if the duty must stay met for the rest of the outage. */
   readonly isLasting?: boolean;
+  /** An update is saved before it is sent, so the bound pauses while its writer's disk stalls. */
+  readonly writer?: Customer;
 }
 
 export interface ServiceParts {
@@ -123,15 +126,19 @@ export class ServiceCheck {
   #await(duties: readonly Duty[], kept: readonly Duty[], boundMs: number): void {
     const { setting: { world }, state } = this.#parts;
     const since = world.now;
+    const stalledMs = new Map<Duty, number>();
     for (;;) {
       world.run(world.now + LOOK_EVERY_MS);
       const passedMs = Math.round(world.now - since);
       const relapse = kept.find(({ isMet }) => !isMet());
       if (relapse !== undefined) throw new Violation(relapse.promise, `again ${relapse.failure}; ${state()}`);
       const open = duties.filter(({ isMet }) => !isMet());
-      const [first] = open;
-      if (first === undefined && passedMs >= ROUND_MS) return world.trace(`all are served after ${passedMs} ms`);
-      if (first === undefined || passedMs < boundMs) continue;
+      if (open.length === 0 && passedMs >= ROUND_MS) return world.trace(`all are served after ${passedMs} ms`);
+      for (const duty of open.filter(({ writer }) => writer?.isDiskStalled)) {
+        stalledMs.set(duty, (stalledMs.get(duty) ?? 0) + LOOK_EVERY_MS);
+      }
+      const first = open.find((duty) => passedMs >= boundMs + (stalledMs.get(duty) ?? 0));
+      if (first === undefined) continue;
       throw new Violation(first.promise, `after ${passedMs} ms ${open.map(({ failure }) => failure).join(', ')}; ${state()}`);
     }
   }
@@ -151,6 +158,7 @@ export class ServiceCheck {
           promise: 'a client that reaches a majority commits',
           failure: `${name} has not committed in ${space}`,
           isMet: () => receipt.stage === 'committed',
+          writer,
         }];
       });
     });
@@ -166,6 +174,7 @@ export class ServiceCheck {
       failure: `${peer.name} lacks the update of ${writer.name} in ${space}`,
       isMet: () => (peer.host?.machine.space(spaceId(space))?.pending() ?? [])
         .some(({ id }) => updateKey(id) === updateKey(receipt.id)),
+      writer,
     }];
   }
 

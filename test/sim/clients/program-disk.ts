@@ -10,7 +10,7 @@ import { OxbowError } from '@oxbow/sdk/protocol';
 import { COLLECTIONS } from '../../../packages/sdk/src/drivers/storage/storage.js';
 import { RECORD_KEY } from '../../../packages/sdk/src/features/group/machine/record.js';
 import { spaceRange, type Records } from '../../../packages/sdk/src/replica/disk/store-keys.js';
-import { diskDelayMs, type DiskFaults } from '../world/disk.js';
+import { drawDiskDelay, type DiskFaults } from '../world/disk.js';
 import type { Random } from '../world/random.js';
 import type { StoreFaults } from '../swarm.js';
 import type { Process, World } from '../world/world.js';
@@ -44,6 +44,7 @@ export class ProgramDisk implements Storage {
   #open: Store | undefined;
   #underWay: { readonly ops: readonly StoreOp[]; readonly renewals: number }[] = [];
   #lastDoneAt = 0;
+  #stalledUntil = 0;
   /**
    * For each of the last transactions, the writes that restore the state before it. The newest one
    * is last.
@@ -59,6 +60,11 @@ export class ProgramDisk implements Storage {
     this.#random = options.random;
     this.#faults = options.faults;
     for (const collection of COLLECTIONS) this.#data.set(collection, new Map());
+  }
+
+  /** True during a transaction that `DiskFaults.slow` has hit. */
+  get isStalled(): boolean {
+    return this.#world.now < this.#stalledUntil;
   }
 
   /** Returns a copy of the disk for another machine. */
@@ -192,7 +198,9 @@ export class ProgramDisk implements Storage {
 
   /** Runs the task after the delay of the disk. Tasks run in the order in which they were added. */
   #later(run: () => void): void {
-    const at = this.#world.now + diskDelayMs(this.#random, this.#faults);
+    const { ms, isSlow } = drawDiskDelay(this.#random, this.#faults);
+    const at = this.#world.now + ms;
+    if (isSlow) this.#stalledUntil = Math.max(this.#stalledUntil, at);
     this.#lastDoneAt = Math.max(this.#lastDoneAt + 0.001, at);
     this.#world.after(this.#lastDoneAt - this.#world.now, this.#process.bound(run));
   }

@@ -422,6 +422,10 @@ export class SimProgram implements Viewer, Customer {
     this.look();
   }
 
+  get isDiskStalled(): boolean {
+    return this.#disk.isStalled;
+  }
+
   writeIn(space: string, isPlain: boolean): Receipt {
     const { random, setting: { swarm } } = this.#parts;
     const open = this.#spaces.get(space)?.open;

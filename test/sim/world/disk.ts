@@ -21,10 +21,14 @@ export interface DiskFaults {
   readonly tears: boolean;
 }
 
-export function diskDelayMs(random: Random, faults: DiskFaults): number {
+export function drawDiskDelay(random: Random, faults: DiskFaults): { ms: number; isSlow: boolean } {
   const base = 0.05 + random.exponential(faults.meanMs);
-  return random.chance(faults.slow) ? base * 100 : base;
+  const isSlow = random.chance(faults.slow);
+  return { ms: isSlow ? base * 100 : base, isSlow };
 }
+
+export const diskDelayMs = (random: Random, faults: DiskFaults): number =>
+  drawDiskDelay(random, faults).ms;
 
 interface Write {
   readonly offset: number;
