@@ -7,6 +7,7 @@ import { WatchedSpaces } from '../../../packages/sdk/src/features/offline/watche
 import { forget } from '../../../packages/sdk/src/features/stored-spaces/forget.js';
 import { discard, tendStoredSpaces } from '../../../packages/sdk/src/features/stored-spaces/stored-spaces.js';
 import { TabHost } from '../../../packages/sdk/src/features/tabs/tab-host.js';
+import { HEADS_SILENT_MS, LIST_BEAT_MS } from '../../../packages/sdk/src/protocol/wire/heads.js';
 import { Violation } from '../checks/checkers.js';
 import { appOf, type app } from '../clients/app.js';
 import { spaceId } from '../clients/open-space.js';
@@ -44,6 +45,7 @@ export class TravellerTab {
   #running: Running | undefined;
   #lastAt = 0;
   #isHealed = false;
+  #questionLostAt = -Infinity;
 
   constructor(name: string, parts: TravellerParts) {
     const { world, seeds, swarm } = parts.setting;
@@ -64,6 +66,11 @@ export class TravellerTab {
 
   get keepsAll(): boolean {
     return this.#names.size === this.#spaces.length;
+  }
+
+  /** A watch whose question was lost hears of no commits until its timeout begins a new one. */
+  get deafUntil(): number {
+    return this.#questionLostAt + HEADS_SILENT_MS + LIST_BEAT_MS;
   }
 
   start(): void {
@@ -91,7 +98,9 @@ export class TravellerTab {
       if (!started.ok) return this.crash();
       host.machine.extend('observer', { onOpened: (space) => void this.loaded.add(space) });
       const faults = this.#parts.setting.seeds.fork(`watches of ${process.name} ${world.now}`);
-      meddleWithWatches(host.machine, faults, () => this.#isHealed);
+      meddleWithWatches(host.machine, faults, () => this.#isHealed, () => {
+        this.#questionLostAt = world.now;
+      });
       tendStoredSpaces(host);
       const downloader = new Downloader(host, { withFiles: false, changed: () => undefined });
       downloader.setNames(this.#names);

@@ -132,7 +132,8 @@ export class Traveller implements Part {
   #reconnect(): void {
     const { world } = this.#setting;
     const [tab] = this.#tabs;
-    world.run(world.now + QUIET_MS);
+    // A tab that first hears of a commit through the reconnect is right to ask for it.
+    world.run(Math.max(world.now, ...this.#tabs.map(({ deafUntil }) => deafUntil)) + QUIET_MS);
     if (this.checks.faultAtRest() !== undefined) return;
     const before = this.checks.storedHeads();
     for (const { loaded } of this.#tabs) loaded.clear();

@@ -9,7 +9,9 @@ import type { Machine } from '../../../packages/sdk/src/replica/open-questions.j
 import { Violation } from '../checks/checkers.js';
 import type { Random } from '../world/random.js';
 
-export function meddleWithWatches(machine: Machine, random: Random, isHealed: () => boolean): void {
+export function meddleWithWatches(
+  machine: Machine, random: Random, isHealed: () => boolean, onLost: () => void,
+): void {
   const [knowsLists, faults] = [random.chance(0.85), random.pick([0, 0, 0.03])];
   /** The last head, by watch and space. */
   const told = new Map<string, string>();
@@ -21,6 +23,7 @@ export function meddleWithWatches(machine: Machine, random: Random, isHealed: ()
     for (const space of question.list?.add ?? []) told.delete(`${id} ${space}`);
     const sent = knowsLists ? frame : encodeHeadsQuestion(id, { ...question, list: undefined });
     const copies = !isHealed() && random.chance(faults) ? random.pick([0, 2]) : 1;
+    if (copies === 0) onLost();
     for (let copy = 0; copy < copies; copy++) send(link, sent);
   };
 
