@@ -124,3 +124,25 @@ test('what a manager wrote after a removal waits for that removal', async () => 
   cid.goOnline();
   await expect.poll(() => onServer(notes), PATIENT).toBe('secret');
 });
+
+test("a guest does not wait for the server's own commit that followed the invitation", async () => {
+  const { stage, ann, bob } = await start();
+  // A restored server follows an update from before a space's first sync with a commit of its own.
+  await stage.restore(await stage.backUp());
+  const { id, receipt } = foundWorkspace(await ann.open(homeSpace('ann')), { name: 'Crew', memberName: 'Ann' });
+  await receipt.until('committed');
+  await append(await ann.open(workspaceSpace(id, 'notes')), '1');
+  const backup = await stage.backUp();
+  ann.goOffline();
+  const members = await ann.open(workspaceSpace(id));
+  const { code, receipt: invited } = createInvitation(members, 'member');
+  ann.goOnline();
+  await invited.until('committed');
+  await acceptInvitation(await bob.open(homeSpace('bob')), { code, memberName: 'Bob' }).receipt.until('committed');
+  const countMembers = () => members.read((tx) => tx.member.all().length, { timeoutMs: PATIENT.timeout });
+  expect(await countMembers()).toBe(2);
+
+  await stage.restore(backup, '--recover');
+
+  await expect.poll(countMembers, PATIENT).toBe(2);
+});

@@ -83,14 +83,17 @@ export function placed(state: Committer, entry: CommitEntry, seen?: Seen): Commi
   const isRecent = seen !== undefined || kept.at(csn) === entry;
   const isPlaced = wasCommitted(was)
     && (!isRecent || (was.later?.at(-1) ?? was).history === history);
-  if (isPlaced || !mayReturn(entry)) return entry;
+  if (!mayReturn(entry)) return entry;
+  let through = csn;
+  while (isKnownToStayLost(kept, through + 1)) through++;
+  if (isPlaced) {
+    return isRecent && through > csn ? withPlace(entry, extended(was, space, through)) : entry;
+  }
   // A commit without rows may only repeat the outcome of another copy of its update.
   const isRepeat = entry.body?.formerly && !entry.parts && !entry.effects.some(isShownTable);
   const rows = isRecent && !isRepeat
     ? { ...was?.rows, ...seen?.rows, [space]: hashOfRows(entry.effects) } : was?.rows;
   const beforeParts = Object.fromEntries(Object.entries(parts).map(([of, at]) => [of, at - 1]));
-  let through = csn;
-  while (isKnownToStayLost(kept, through + 1)) through++;
   const last = lastToReturn(state, csn - 1);
   const after = { ...beforeParts, ...seen?.after, [space]: last };
   const place = { history, after, csns: { ...parts, [space]: through } };
@@ -100,6 +103,14 @@ export function placed(state: Committer, entry: CommitEntry, seen?: Seen): Commi
   }
   const prior = priorAt(state, last, entry.id.replica);
   return withPlace(entry, { ...place, at: entry.at, us: timeUsOf(entry), prior, rows });
+}
+
+/** A commit that was placed on arrival must still cover the later ones that nobody brings back. */
+function extended(was: FormerPlace, space: SpaceId, through: number): FormerPlace {
+  const { later = [] } = was;
+  const last = later.at(-1);
+  const csns = { ...(last ?? was).csns, [space]: through };
+  return last ? { ...was, later: [...later.slice(0, -1), { ...last, csns }] } : { ...was, csns };
 }
 
 export const ownIn = ({ ids, user }: Committer, entries: readonly CommitEntry[]): CommitEntry[] =>
