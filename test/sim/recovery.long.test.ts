@@ -32,6 +32,9 @@ test('a guest is not skipped just after their invitation has come back', () => m
 test('the other work of a guest does not hide the place of their work in the workspace', () =>
   mustHold(70_329, 70_329, ONE_DAY));
 
+test('the operator ends the waiting period when only the backend waits behind a gap', () =>
+  mustHold(1_150_261_412, 1_150_261_412, WORLDS['expiry-recovery']));
+
 test('a lost day has the same trace again', async () => {
   const day = () => simulate(1, { scene: { recovery: {} } });
   expect((await day()).traceHash).toBe((await day()).traceHash);

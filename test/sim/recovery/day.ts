@@ -56,7 +56,7 @@ export class LostDay {
   readonly #shown = new ShownChecks((entry) => this.#server.partsOf(entry));
   readonly #watched = new WeakSet<object>();
   readonly #scenery: Scenery;
-  readonly #backend: Device | undefined;
+  #backend: Device | undefined;
   #restores = 0;
 
   constructor(world: World, random: Random, disaster: Disaster) {
@@ -101,7 +101,7 @@ export class LostDay {
       if (worksOn && device === order[0]) this.#workOn(device);
       if (this.#backend?.isOn && device === againAfter) {
         this.#backend.switchOff();
-        startBackend(this.#scenery, 'backend+next');
+        this.#backend = startBackend(this.#scenery, 'backend+next');
       }
       if (again === 'no' || device !== againAfter) continue;
       const backup = again === 'recovering' ? this.#server.backUp() : backups[again];
@@ -405,9 +405,10 @@ export class LostDay {
     this.#world.run(this.#world.now + ms);
   }
 
-  /** What the devices still wait for, except in spaces to which their users have no right. */
+  /** What the devices and the backend still wait for, except in spaces to which their users have no right. */
   get #state(): string {
-    return this.#devices.flatMap(({ user, hosts }) => hosts.flatMap((host) => host.machine.spaceIds.flatMap((space) => {
+    const clients = this.#backend ? [...this.#devices, this.#backend] : this.#devices;
+    return clients.flatMap(({ user, hosts }) => hosts.flatMap((host) => host.machine.spaceIds.flatMap((space) => {
       const { pending = 0, behind, stalled, links = [] } = host.facts(space) ?? {};
       const isLive = links.every(({ state }) => state === 'live');
       const isDone = isLive && (stalled?.code === 'access-ended' || (pending === 0 && !behind && stalled === undefined));
