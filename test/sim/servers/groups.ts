@@ -106,20 +106,28 @@ export class Groups {
     if (this.#areFounded) this.#lost.add(node.name);
   }
 
+  /** True if some group has no leader, although a majority of its voters is running. */
+  get hasLeaderless(): boolean {
+    return this.#numbers.some((group) => this.#lacksLeader(group));
+  }
+
   /**
    * Checks that each group has a leader if a majority of its voters is running. Call this when the
-   * links between the servers have been up for a while.
+   * servers have been able to answer each other for a while.
    */
   checkLeaders(): void {
-    for (const group of this.#numbers) {
-      const newest = this.#newest(group);
-      if (newest === undefined) continue;
-      const voters = new Set<string | undefined>(newest.voters.map(({ id }) => id));
-      const there = this.#membersOf(group).filter(({ members }) => voters.has(members.get(group)?.id));
-      const isLed = there.some(({ members }) => members.get(group)?.isLeading);
-      if (isLed || there.length < quorumSize(newest)) continue;
-      throw new Violation('a group goes on without a lost server', `group ${group} has no leader: ${this.#stateOf(group)}`);
-    }
+    const group = this.#numbers.find((number) => this.#lacksLeader(number));
+    if (group === undefined) return;
+    throw new Violation('a group goes on without a lost server', `group ${group} has no leader: ${this.#stateOf(group)}`);
+  }
+
+  #lacksLeader(group: number): boolean {
+    const newest = this.#newest(group);
+    if (newest === undefined) return false;
+    const voters = new Set<string | undefined>(newest.voters.map(({ id }) => id));
+    const there = this.#membersOf(group).filter(({ members }) => voters.has(members.get(group)?.id));
+    const isLed = there.some(({ members }) => members.get(group)?.isLeading);
+    return !isLed && there.length >= quorumSize(newest);
   }
 
   check(): void {

@@ -37,6 +37,8 @@ const FULL_MS = 50;
 const CLOCK_JUMP_MS = 1_500;
 /** When a disk is lost, the leader is also paused for this time. */
 const ABSENCE_MS = 2_000;
+/** How often the simulation looks whether an election that long turns have delayed is over. */
+const ELECTION_POLL_MS = 500;
 
 export class Servers implements Part {
   readonly #setting: Setting;
@@ -238,12 +240,22 @@ export class Servers implements Part {
     const away = this.#random.pick(bearable);
     this.#away = away;
     away.crash(false);
-    this.#setting.world.after(awayMs, () => {
+    const { world } = this.#setting;
+    const endAbsence = (): void => {
       // With `--strict-time`, a group may have to wait until three clocks can be compared.
-      if (!this.#swarm.isStrict) this.#groups.checkLeaders();
+      if (!this.#swarm.isStrict && this.#groups.hasLeaderless) {
+        // Slow updates outlast the other faults, and a server cannot vote during a long turn.
+        const dueMs = Math.max(...this.#nodes.map(({ process }) => process.workEndsAtMs)) + awayMs;
+        if (world.now < dueMs) {
+          world.after(ELECTION_POLL_MS, endAbsence);
+          return;
+        }
+        this.#groups.checkLeaders();
+      }
       this.#away = undefined;
       if (!away.process.isAlive) away.start();
-    });
+    };
+    world.after(awayMs, endAbsence);
   }
 
   tryAgain(): void {
