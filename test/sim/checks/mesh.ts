@@ -1,5 +1,6 @@
 /** Checks the guarantees for programs that sync with each other, without a server. */
 import { byReplica, decodePeerMessage, updateKey, type ReplicaId, type UpdateId } from '@oxbow/sdk/protocol';
+import { neededBy } from '../../../packages/sdk/src/model/run/needs.js';
 import type { Receipt } from '../../../packages/sdk/src/replica/log/receipt.js';
 import type { ReplicaMachine } from '../../../packages/sdk/src/replica/machine.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
@@ -168,15 +169,38 @@ export function namesRetiredReplica(
   });
 }
 
-/** Call it when these programs have been connected for a while. */
+/**
+ * The pending updates that a replica shows as `dependency-unknown`, and that need an update whose
+ * commit it has skipped or dropped. The manual allows that until the server decides.
+ */
+function undecidedAt(replica: SpaceReplica<typeof app>): string {
+  const { state } = replica.insides;
+  const kept = new Set([...state.kept.entries()].map(({ id }) => updateKey(id)));
+  const isGone = (id: UpdateId): boolean => id.seq <= state.settledSeq(id.replica) && !kept.has(updateKey(id));
+  return state.layers.log.entries
+    .filter(({ execution: { outcome } }) => outcome.kind === 'rejected' && outcome.code === 'dependency-unknown')
+    .filter(({ update: { needs } }) => needs !== undefined && [...neededBy(needs)].some(isGone))
+    .map(({ update }) => updateKey(update.id)).join();
+}
+
+/**
+ * Call it when these programs have been connected for a while. If two of them differ in which
+ * updates they cannot decide, they need only have the same updates in the same order.
+ */
 export function checkSameRows(
-  [first, ...others]: readonly { readonly name: string; readonly replica: SpaceReplica<typeof app> }[],
+  programs: readonly { readonly name: string; readonly replica: SpaceReplica<typeof app> }[],
 ): void {
+  const [first, ...others] = programs;
   if (first === undefined) return;
+  const promise = 'honest peers show the same rows without a server';
   for (const { name, replica } of others) {
-    const promise = 'honest peers show the same rows without a server';
-    const [a, b] = [first.replica, replica].map((one) => `csn ${one.csn}, ${one.pending().length} pending`);
+    const undecided = undecidedAt(replica);
+    const alike = programs.find((one) => undecidedAt(one.replica) === undecided) ?? first;
+    const [a, b] = [first.replica, replica].map((one) => {
+      const order = alike === first ? '' : `: ${one.pending().map(({ id }) => updateKey(id)).join()}`;
+      return `csn ${one.csn}, ${one.pending().length} pending${order}`;
+    });
     if (a !== b) throw new Violation(promise, `${first.name}: ${a} / ${name}: ${b}`);
-    checkEqualRows(tentativeRows(first.replica), tentativeRows(replica), `${promise}: ${first.name}, ${name}`);
+    checkEqualRows(tentativeRows(alike.replica), tentativeRows(replica), `${promise}: ${alike.name}, ${name}`);
   }
 }
