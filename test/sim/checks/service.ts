@@ -43,7 +43,7 @@ export interface Service {
   readonly patienceMs: number;
   begin(outage: Outage): void;
   end(): void;
-  ofClient(client: string, space: string): Expectation;
+  ofClient(client: string, space: string, openSpaces: readonly string[]): Expectation;
   readonly ofNodes: readonly {
     readonly node: { readonly name: string; readonly readiness: { readonly ready: boolean } | undefined };
     readonly expected: Expectation;
@@ -150,10 +150,10 @@ export class ServiceCheck {
       const { name, openSpaces } = writer;
       // An update over several spaces needs all their groups, and later updates wait for it.
       const isPlain = !service.hasAllMajorities || this.#writers.some((one) =>
-        one.openSpaces.some((space) => service.ofClient(one.name, space) === 'either'));
+        one.openSpaces.some((space) => service.ofClient(one.name, space, one.openSpaces) === 'either'));
       return openSpaces.flatMap((space): Duty[] => {
         const receipt = writer.writeIn(space, isPlain);
-        if (service.ofClient(name, space) !== 'served') return this.#reachesPeer(writer, space, receipt);
+        if (service.ofClient(name, space, openSpaces) !== 'served') return this.#reachesPeer(writer, space, receipt);
         return [{
           promise: 'a client that reaches a majority commits',
           failure: `${name} has not committed in ${space}`,
@@ -168,7 +168,9 @@ export class ServiceCheck {
     const { pair, service } = this.#parts;
     const peer = pair?.peers.find((one) => one !== writer);
     if (peer === undefined || pair?.peers.includes(writer) !== true || !pair.spaces.includes(space)) return [];
-    if (service.hasAllMajorities || pair.peers.some(({ name }) => service.ofClient(name, space) !== 'unserved')) return [];
+    const mayBeServed = ({ name, openSpaces }: Customer): boolean =>
+      service.ofClient(name, space, openSpaces) !== 'unserved';
+    if (service.hasAllMajorities || pair.peers.some(mayBeServed)) return [];
     return [{
       promise: 'linked devices sync a space that has lost its majority',
       failure: `${peer.name} lacks the update of ${writer.name} in ${space}`,
@@ -190,7 +192,7 @@ export class ServiceCheck {
   #truthsOfClients(): Duty[] {
     const { service, customers } = this.#parts;
     return customers.flatMap((customer) => customer.openSpaces.flatMap((space): Duty[] => {
-      const expected = service.ofClient(customer.name, space);
+      const expected = service.ofClient(customer.name, space, customer.openSpaces);
       const isServed = expected === 'served';
       return expected === 'either' ? [] : [{
         promise: '`health.online` tells the truth',

@@ -87,13 +87,15 @@ export class ClusterOutage implements Service {
   /**
    * A client must be served if it reaches a connected majority of the space's nodes, at addresses
    * that its app names. It cannot be served if no chain of links leads from it to a majority.
+   * It has one link, so it must choose if the majorities of its spaces are cut off from each other.
    */
-  ofClient(client: string, space: string): Expectation {
+  ofClient(client: string, space: string, openSpaces: readonly string[]): Expectation {
     const { setting: { network, addresses } } = this.#parts;
     const reached = this.#running.filter(({ name }) => !network.isParted(client, name));
     const named = reached.filter(({ process }) => addresses.includes(addressOf(process)));
     const group = this.#parts.groupOf(space);
-    if (this.#hasClique(group, named)) return 'served';
+    const groups = openSpaces.map((one) => this.#parts.groupOf(one)).filter((one) => this.#hasClique(one, named));
+    if (this.#hasClique(group, named)) return this.#canOneServe(named, groups) ? 'served' : 'either';
     return reached.some((node) => this.#leadsToMajority(node, group)) ? 'either' : 'unserved';
   }
 
@@ -112,7 +114,8 @@ export class ClusterOutage implements Service {
   }
 
   get hasAllMajorities(): boolean {
-    return [...this.#parts.configurations.keys()].every((group) => this.#hasClique(group, this.#running));
+    const groups = [...this.#parts.configurations.keys()];
+    return this.#canOneServe(this.#running, groups);
   }
 
   get isRepaired(): boolean {
@@ -187,6 +190,14 @@ export class ClusterOutage implements Service {
       missing === 0 || candidates.some((node, at) =>
         grows(missing - 1, candidates.slice(at + 1).filter((other) => this.#areLinked(node, other))));
     return grows(this.#quorumOf(group), this.#votersOf(group).filter((node) => nodes.includes(node)));
+  }
+
+  /** True if one of these nodes has links to a connected majority of each of these groups. */
+  #canOneServe(nodes: readonly SimNode[], groups: readonly number[]): boolean {
+    return nodes.some((node) => {
+      const near = this.#running.filter((other) => this.#areLinked(node, other));
+      return groups.every((group) => this.#hasClique(group, near));
+    });
   }
 
   #leadsToMajority(from: SimNode, group: number): boolean {
