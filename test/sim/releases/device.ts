@@ -45,6 +45,8 @@ export class Page {
   readonly reports = new Set<string>();
   readonly #process: Process;
   readonly #spaces = new Map<SpaceId, SpaceReplica>();
+  /** The highest version among the rows of the spaces that the page has dropped from memory. */
+  #closedVersion = 1;
 
   constructor(readonly device: Device, readonly version: number) {
     const { user, random, server: { world } } = device;
@@ -63,6 +65,11 @@ export class Page {
       onReport: (error) => {
         if (error.code === 'invariant') throw error;
       },
+      extend: ({ machine }) => machine.extend('observer', {
+        onClosed: (_, { replica }) => {
+          this.#closedVersion = Math.max(this.#closedVersion, formOf(replica.base).version);
+        },
+      }),
     }, driver, storage);
     awaited(world, (done) => host.start(done));
     reportStalls({ present: host, ask: (question) => question(host) }, clock, {
@@ -83,9 +90,13 @@ export class Page {
     return Math.max(...Array.from(this.#spaces.values(), ({ base }) => formOf(base).version));
   }
 
-  /** The same, with the spaces that it has loaded for other tabs or for their unsent updates. */
+  /**
+   * The same, with the spaces that it has loaded for other tabs or for their unsent updates. Those
+   * that it has closed since then count too, because a page stays outdated until it is reloaded.
+   */
   get loadedVersion(): number {
-    return Math.max(...Array.from(this.host.machine.spaces.values(), ({ replica }) => formOf(replica.base).version));
+    const versions = Array.from(this.host.machine.spaces.values(), ({ replica }) => formOf(replica.base).version);
+    return Math.max(this.#closedVersion, ...versions);
   }
 
   read<R>(name: SpaceId, fn: (tx: JobsTx) => R): R {
