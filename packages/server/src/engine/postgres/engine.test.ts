@@ -108,7 +108,8 @@ it.each([
   cluster.database.promote({ lagMs, skewMs: 0, downMs: 500 });
   cluster.pass(4_000);
   expect(historyOf(cluster, 'a') !== before).toBe(isNew);
-  expect(csns(add(cluster, 'a', 'home/x', 'r1'), 'home/x')).toEqual([1]);
+  // A new history stores the outcome of an update from before a first sync, in a second commit.
+  expect(csns(add(cluster, 'a', 'home/x', 'r1'), 'home/x')).toEqual(isNew ? [1, 2] : [1]);
 });
 
 it('makes all nodes follow the settings of the one that started last, and refuses another app', () => {
