@@ -1,8 +1,8 @@
 /** An update is undone once, even if a restore or a copy has changed its id or that of an undo. */
-import { cpSync } from 'node:fs';
 import { file } from '@oxbow/sdk/node';
 import { expect, test } from 'vitest';
 import { UNDOS_MAX } from '../../packages/server/src/space/ledger/first-ids.js';
+import { copyData } from '../stage/copy-data.js';
 import { Stage } from '../stage/stage.js';
 import { app, valueIn } from './warehouse.js';
 
@@ -39,7 +39,7 @@ test('a reissued undo is left to its author if the server has forgotten the undo
   const added = (await first.open('site')).mutate.add(5);
   await added.until('committed');
   await first.close();
-  cpSync(stage.path('laptop'), stage.path('copy'), { recursive: true });
+  copyData(stage.path('laptop'), stage.path('copy'));
 
   const copy = await openIn('copy');
   copy.goOffline();
