@@ -405,7 +405,7 @@ export class LostDay {
     this.#world.run(this.#world.now + ms);
   }
 
-  /** What the devices and the backend still wait for, except in spaces to which their users have no right. */
+  /** What the devices and the backend still wait for, except in spaces that are refused to them. */
   get #state(): string {
     const clients = this.#backend ? [...this.#devices, this.#backend] : this.#devices;
     return clients.flatMap(({ user, hosts }) => hosts.flatMap((host) => host.machine.spaceIds.flatMap((space) => {
