@@ -196,11 +196,13 @@ export function checkSameRows(
   for (const { name, replica } of others) {
     const undecided = undecidedAt(replica);
     const alike = programs.find((one) => undecidedAt(one.replica) === undecided) ?? first;
-    const [a, b] = [first.replica, replica].map((one) => {
+    const describe = (one: SpaceReplica<typeof app>): string => {
       const order = alike === first ? '' : `: ${one.pending().map(({ id }) => updateKey(id)).join()}`;
       return `csn ${one.csn}, ${one.pending().length} pending${order}`;
-    });
-    if (a !== b) throw new Violation(promise, `${first.name}: ${a} / ${name}: ${b}`);
+    };
+    const expected = describe(first.replica);
+    const found = describe(replica);
+    if (found !== expected) throw new Violation(promise, `${first.name}: ${expected} / ${name}: ${found}`);
     checkEqualRows(tentativeRows(alike.replica), tentativeRows(replica), `${promise}: ${alike.name}, ${name}`);
   }
 }

@@ -31,7 +31,7 @@ export interface Identity extends Pick<Update, 'at' | 'name'> {
   readonly needsMark?: boolean;
 }
 
-/** True if the verdict under the key of this identity, which has this mark, is about it. */
+/** Identities can share a key, so the `mark` of a stored verdict says which one it is about. */
 export function fits(identity: Identity, mark: string | undefined): boolean {
   if (mark === undefined) return identity.needsMark !== true;
   return identity.mark === undefined || identity.mark === mark;
