@@ -285,6 +285,31 @@ describe('a peer that lies', () => {
     expect([ann.total(), bob.total()]).toEqual([100, 100]);
   });
 
+  it('cannot make peers run honest updates in different orders by a rival with a high counter', () => {
+    const { world, ann, mallory } = two();
+    const bob = world.member('bob');
+    const cleo = world.member('cleo');
+    mallory.add(1);
+    mallory.lie = signedAnew(mallory, (update) => ({ ...update, lamport: 500 }));
+    world.connect(mallory, ann);
+    mallory.leavePeers();
+    mallory.lie = (frame) => frame;
+    world.connect(mallory, bob);
+    mallory.leavePeers();
+    bob.add(100);
+    cleo.add(1);
+    cleo.add(1);
+    cleo.open('team').mutate('double', { within: 'team', id: 'c' }, world.server.now);
+    world.connect(ann, bob);
+    world.connect(bob, cleo);
+    expect([ann, bob, cleo].map((member) => member.total())).toEqual([204, 204, 204]);
+    ann.online();
+    world.pass(10);
+    const committed = ann.total('committed');
+    expect(world.commits.toSorted()).toEqual(['bob', 'cleo', 'cleo', 'cleo', 'mallory']);
+    expect([ann, bob, cleo].map((member) => member.total())).toEqual([committed, committed, committed]);
+  });
+
   it('cannot keep updates from a replica that has another link', () => {
     const { world, ann, mallory } = two();
     const [bob, cleo] = [world.member('bob'), world.member('cleo')];

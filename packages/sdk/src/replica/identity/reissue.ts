@@ -282,7 +282,7 @@ export function voidWithout(
 ): readonly LogEntry[] {
   const isVoid = ([of, reached]: readonly [ReplicaId, number]): boolean =>
     reached >= (firstGone.get(of) ?? Infinity);
-  return log.entries.filter(({ own, update: { id, context } }) => {
+  return log.inCausalOrder.filter(({ own, update: { id, context } }) => {
     if (isVoid([id.replica, id.seq])) return true;
     if (own || !byReplica(context.vector).some(isVoid)) return false;
     firstGone.set(id.replica, id.seq);

@@ -27,6 +27,7 @@ import { byReplica, highest, invariant, updateKey } from '../../protocol/index.j
 import type {
   Context, Effect, KeyText, Outcome, ReplicaId, SpaceId, Update, UpdateId, VersionVector,
 } from '../../protocol/index.js';
+import { inCausalOrder } from './causal-order.js';
 import { EntryList, isLeft } from './entry-list.js';
 import { hasLowerStamp } from './lamport-clock.js';
 import type { FinalOutcome, Stage, UpdateReceipt } from './receipt.js';
@@ -317,6 +318,12 @@ export class TentativeLog {
     return this.#entries.all;
   }
 
+  /** The same updates, each after those that its author had seen (causal-order.ts). */
+  get inCausalOrder(): readonly LogEntry[] {
+    if (this.size === this.#ownCount) return this.entries;
+    return inCausalOrder(this.entries, (id) => this.get(id));
+  }
+
   /** Like `entries.find`, but without a copy. */
   find(isWanted: (entry: LogEntry) => boolean): LogEntry | undefined {
     return this.#entries.find(isWanted);
@@ -582,12 +589,11 @@ export class TentativeLog {
 
   /**
    * Lets all updates that may be passed on count as newly arrived, so that they are offered to
-   * everybody again. They go in stamp order, in which each also comes after those that its author
-   * had seen.
+   * everybody again.
    */
   rearrive(): void {
     this.#revision += 1;
-    const released = this.entries.filter(({ arrival, removed }) => arrival > 0 && !removed);
+    const released = this.inCausalOrder.filter(({ arrival, removed }) => arrival > 0 && !removed);
     for (const entry of released) entry.arrival = ++this.#arrivals;
     this.#outbox = new EntryList(released);
   }

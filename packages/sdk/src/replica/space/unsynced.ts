@@ -12,8 +12,8 @@ import type { SpaceReplica } from './space.js';
 export function unsettledUpdates<A extends AppDefinition>(
   { insides }: Pick<SpaceReplica<A>, 'insides'>,
 ): readonly Update[] {
-  const { entries } = insides.state.layers.log;
-  return entries.filter(({ isAwaited }) => isAwaited).map(({ update }) => update);
+  const { inCausalOrder } = insides.state.layers.log;
+  return inCausalOrder.filter(({ isAwaited }) => isAwaited).map(({ update }) => update);
 }
 
 /**

@@ -7,9 +7,9 @@
  */
 import {
   byReplica, decodeUpdate, isOfKey, isTabOf, isSignedUpdate, OxbowError, profileOf,
-  signableUpdate, updateKey,
+  signableUpdate,
   type PlainUpdate, type Reception, type ReplicaId, type SignatureCheck, type SignedUpdate,
-  type Update, type UpdateId,
+  type Update,
 } from '../../../protocol/index.js';
 import * as limits from '../../../protocol/data/limits.js';
 import type { Certificates } from './space/certificates.js';
@@ -144,9 +144,7 @@ export class Intake {
     { state }: SignedSpace, given: readonly Update[],
   ): { readonly updates: readonly Update[]; readonly objection?: Reception } {
     const updates: Update[] = [];
-    const counters = new Map<string, number>();
-    const counterOf = (id: UpdateId): number =>
-      counters.get(updateKey(id)) ?? state.held(id)?.update.lamport ?? 0;
+    const counters = new Map<ReplicaId, number>();
     let highest = Math.max(state.clock.highest, limits.lamportFreeMax);
     for (const update of given) {
       const { id: { replica, seq }, lamport } = update;
@@ -158,15 +156,14 @@ export class Intake {
       const { csn } = update.context;
       if (csn > 0 && csn < state.deletedCsn) return { updates, objection: GAP };
       if (lamport > highest + limits.lamportAheadMax) return { updates, objection: JUMP };
-      // An update must stand after those that its author had seen. Its counter may be too low for
-      // that if we hold the rival of one of them. Refusing it would stop honest updates, too.
-      let before = counterOf({ replica, seq: seq - 1 });
-      for (const [other, seen] of byReplica(update.context.vector)) {
-        before = Math.max(before, counterOf({ replica: other, seq: seen }));
-      }
+      // The counters of a replica must ascend in the log. They may not if we hold the rival of the
+      // update before this one, and refusing it would stop all honest updates that build on it.
+      // Other authors' counters stay as they are, so that all peers run them in the same order.
+      const before = counters.get(replica)
+        ?? state.held({ replica, seq: seq - 1 })?.update.lamport ?? 0;
       const placed = lamport > before ? update : { ...update, lamport: before + 1 };
       this.#signed.set(placed, signed);
-      counters.set(updateKey(update.id), placed.lamport);
+      counters.set(replica, placed.lamport);
       highest = Math.max(highest, placed.lamport);
       updates.push(placed);
     }

@@ -54,7 +54,7 @@ export function writeSigned(
 ): void {
   const { app, user, out, certificates, signatures } = parts;
   const { open, state: { history, ids: { profile }, layers: { log } } } = space;
-  const entries = [...log.entries];
+  const entries = [...log.inCausalOrder];
   const left = space.left.all;
   if (entries.length + left.length === 0) return done(undefined);
 

@@ -116,7 +116,8 @@ function give<A extends AppDefinition>(
   from: SpaceReplica<A>, to: SpaceReplica<A>,
 ): readonly Update[] {
   const { state } = to.insides;
-  const lacking = from.tentative.filter(({ id }) =>
+  const offered = from.insides.state.layers.log.inCausalOrder.map(({ update }) => update);
+  const lacking = offered.filter(({ id }) =>
     state.held(id) === undefined && id.seq > state.settledSeq(id.replica));
   to.receiveUpdates(lacking);
   // The exchange stops where an update is missing. Later updates that were made in this browser are

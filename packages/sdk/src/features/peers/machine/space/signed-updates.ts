@@ -147,13 +147,14 @@ export class SignedUpdates {
     saveLater(this.#open, [deleteRecord(record.key)]);
   }
 
-  /** In the order of the log. */
+  /** Each comes after those that its author had seen. */
   get all(): readonly SignedOne[] {
     return this.#inLog.map(({ id, signed }) => ({ id, signed }));
   }
 
   get #inLog(): readonly Known[] {
-    return this.#state.layers.log.entries.flatMap(({ update: { id } }) => this.#get(id) ?? []);
+    const { log } = this.#state.layers;
+    return log.inCausalOrder.flatMap(({ update: { id } }) => this.#get(id) ?? []);
   }
 
   /** Removes the signatures of updates that have left the log, and returns them. */
