@@ -107,7 +107,9 @@ export function replicaOfKeyHash(hash: string): ReplicaId {
 }
 
 /** The id was made from a key, so whoever uses it can prove that he holds the key. */
-export const isOfKey = (replica: ReplicaId): boolean => /^[0-9a-f]{8}-[0-9a-f]{4}-8/.test(replica);
+export const isOfKey = (replica: ReplicaId): boolean =>
+  // The server asks several times for each commit, and one char rules out most ids.
+  replica[14] === '8' && /^[0-9a-f]{8}-[0-9a-f]{4}-8/.test(replica);
 
 export type CertifiedRight = 'r' | 'w' | 'rw';
 

@@ -77,9 +77,15 @@ export class FirstIds {
     return this.#unwritten.size === 0;
   }
 
+  /** If so, updates skip the lookups, which take a few percent of the time of a commit. */
+  get #hasNoRows(): boolean {
+    return this.#replicas.size === 0;
+  }
+
   /** The result of the same update, if it was committed under another id long ago. */
   outcomeOf(update: Update, user: string | null): Outcome | undefined {
     const { id, formerly: first = id, at, name, needs } = update;
+    if (this.#hasNoRows && !isOfKey(first.replica)) return undefined;
     for (const identity of [{ first, at, name }, ...identitiesOf(needs)]) {
       const outcome = this.#recordOf(identity, user)?.outcome;
       if (outcome !== undefined) return outcome;
@@ -89,7 +95,7 @@ export class FirstIds {
 
   /** Like `Reissued.hasFollowUp`, for one that was committed long ago. */
   hasFollowUp(identity: Identity, user: string | null): boolean {
-    return this.#recordOf(identity, user) !== undefined;
+    return !this.#hasNoRows && this.#recordOf(identity, user) !== undefined;
   }
 
   /** What the row of this request says, whether it is written or not. */
@@ -103,6 +109,7 @@ export class FirstIds {
 
   /** True if the update may be one of those whose rows were deleted, or replaced by one. */
   mayHaveForgotten(update: Update, user: string | null, space: SpaceId): boolean {
+    if (this.#hasNoRows) return false;
     const { id, formerly: first = id, at, name, needs, context } = update;
     if (this.#summaryAbout({ first, at, name }, user) !== undefined) return true;
     const replacement = replacementOf(update);
