@@ -101,9 +101,9 @@ const bugs: readonly ListedBug[] = [
     find: 'own && (id.replica !== replica || isKept(entry))',
     put: 'own && id.replica !== replica',
     without: {
-      file: `${server}/space/ledger/reissued.ts`,
-      find: 'one.user === user && one.name === name && one.at === at',
-      put: 'one.at === -1',
+      file: `${server}/space/ledger/repeats.ts`,
+      find: 'return this.#reissued.outcomeOf(update, user) ??',
+      put: 'if (update.at !== -1) return undefined;\n    return this.#reissued.outcomeOf(update, user) ??',
     },
   },
   {
@@ -114,9 +114,9 @@ const bugs: readonly ListedBug[] = [
       keptEntries: 1_000, titleChars: 0, restore: undefined,
       browsers: { undos: 1, freezeEveryMs: 1_500, frozenMs: 4_000, alone: 0 },
     },
-    file: `${server}/space/ledger/reissued.ts`,
-    find: 'earlier.find((one) => one.user === user)',
-    put: 'earlier.find((one) => one.user === user && false)',
+    file: `${server}/space/ledger/follow-ups.ts`,
+    find: 'return identitiesOfUndo(needs.undoes, needs.undone);',
+    put: 'return identitiesOfUndo(needs.undoes, needs.undone).slice(0, 0);',
   },
   {
     name: 'tabs-retried-twice',
