@@ -12,8 +12,11 @@ import { GOOD_NETWORK, TestWorld } from './test-world.js';
 
 /** Faults and new updates stop after this time. */
 const TURMOIL_MS = 700;
-/** Afterwards everything must be settled within this time. */
-const CALM_MS = 3_000;
+/**
+ * Afterwards the next update must be settled within this time, and in the end everything else. The
+ * total has no such bound, because it grows with the number of updates that compete for a space.
+ */
+const CALM_MS = 2_000;
 
 const limits: TransactionLimits = {
   repeatMs: 20, votesMs: 60, pauseMs: 5, firmAfter: 2, firmMs: 30, giveUpMs: 300, stuckMs: 150,
@@ -67,7 +70,8 @@ export class RandomGroups {
     world.network = GOOD_NETWORK;
     for (const group of world.groups) group.endFormerLeader();
     while (!this.#isSettled) {
-      if (world.now > TURMOIL_MS + CALM_MS) throw new Error('not everything was settled in the end');
+      const progressMs = Math.max(TURMOIL_MS, ...this.#updates.map(({ toldMs = 0 }) => toldMs));
+      if (world.now > progressMs + CALM_MS) throw new Error('not everything was settled in the end');
       this.#step();
     }
     return this.#checked();
