@@ -1,8 +1,8 @@
 /**
  * A random test of updates over spaces of several groups. Messages get lost, or arrive twice or
- * late. Leaders are replaced at any moment, and former leaders go on talking. In the end all faults
- * stop, and everything must be settled. Then `history.ts` checks what clients have seen. The same
- * seed always gives the same run.
+ * late, and disks stall. Leaders are replaced at any moment, and former leaders go on talking. In
+ * the end all faults stop, and everything must be settled. Then `history.ts` checks what clients
+ * have seen. The same seed always gives the same run.
  */
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import type { TransactionLimits } from '../limits.js';
@@ -12,6 +12,8 @@ import { GOOD_NETWORK, TestWorld } from './test-world.js';
 
 /** Faults and new updates stop after this time. */
 const TURMOIL_MS = 700;
+/** Long enough for a leader to answer messages, and be replaced, before its entry is chosen. */
+const STALL_MS = 50;
 /**
  * Afterwards the next update must be settled within this time, and in the end everything else. The
  * total has no such bound, because it grows with the number of updates that compete for a space.
@@ -65,6 +67,7 @@ export class RandomGroups {
         this.#newLeaders += 1;
         this.#pick(world.groups).replaceLeader();
       }
+      if (world.random() < 0.015) this.#pick(world.groups).stalledUntilMs = world.now + STALL_MS;
       this.#step();
     }
     world.network = GOOD_NETWORK;

@@ -11,8 +11,11 @@ import { TestLeader, type LeaderParts } from './test-leader.js';
 import { TestLending, type TestFences } from './test-lending.js';
 import { TestRows } from './test-rows.js';
 
-/** The true time is at most this far from the clock of a leader, in milliseconds. */
-const CLOCK_ERROR_MS = 5;
+/**
+ * The true time is at most this far from the clock of a leader, in milliseconds. A mistake with
+ * timestamps shows only if two clocks differ by more than a transaction takes.
+ */
+const CLOCK_ERROR_MS = 25;
 
 export type GroupWorld = Pick<LeaderParts, 'limits' | 'random' | 'send'> & {
   /** The true time in milliseconds. */
@@ -47,6 +50,8 @@ export class TestGroup {
   #lending: TestLending | undefined;
   /** How far the clock of the present leader is from the true time, in milliseconds. */
   #clockMs = 0;
+  /** Until then the disks are busy, so that no entry is chosen. */
+  stalledUntilMs = 0;
 
   constructor(world: GroupWorld, spaces: readonly SpaceId[]) {
     this.#world = world;
@@ -124,6 +129,7 @@ export class TestGroup {
 
   /** The next entry of the log is on the disks of a majority. */
   choose(): void {
+    if (this.#world.now() < this.stalledUntilMs) return;
     const proposal = this.#proposed.shift();
     if (proposal === undefined) return;
     if (!this.#apply(proposal)) return this.#leadAnew();
