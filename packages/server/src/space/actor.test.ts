@@ -374,6 +374,15 @@ describe('a space that a server has open', () => {
       expect(remarkIn(lastCommitOf(ofCopy, reissued, follower, latecomer))).toBe('order');
     });
 
+    it('does not let it do so if a file has continued the numbers of a copy either', () => {
+      const ofCopy = updateOf(first.replica, 1, { at: 7 });
+      const imported = updateOf(first.replica, 2, { rescued: true, args: { id: 'other', by: 1 } });
+      const unrelated = { ...latecomer, id: reissued.id, args: { id: 'unrelated', by: 1 } };
+      const adopted = { ...latecomer, id: reissued.id };
+      expect(remarkIn(lastCommitOf(ofCopy, imported, follower, adopted))).toBe('order');
+      expect(remarkIn(lastCommitOf(ofCopy, imported, follower, unrelated))).toBeUndefined();
+    });
+
     it('protects the next updates of a peer, which names it only once', () => {
       const peer = replicaOf('00000000-0000-8000-8000-000000000000');
       const naming = updateOf(peer, 1, { context, args: { id: 'other', by: 1 } });

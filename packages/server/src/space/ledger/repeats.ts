@@ -83,11 +83,14 @@ export class Repeats {
   }
 
   /**
-   * True if this very update is committed, but only under a new id. That says nothing about the
-   * updates before it, because they may still come, and a copy may have used their numbers.
+   * True if this very update is committed, but under a new id or from a file. That says nothing
+   * about the updates before it, because they may still come, and a copy may have used their
+   * numbers.
    */
   provesOnlyItself(seen: SeenUpdate): boolean {
-    return seen.formerly === undefined && !this.#hasUnderFirstId(seen) && this.proves(seen);
+    if (seen.formerly !== undefined) return false;
+    const isFromFile = this.#reissued.hasUnder(seen, seen, seen.at);
+    return isFromFile || (!this.#hasUnderFirstId(seen) && this.proves(seen));
   }
 
   /** The outcomes of the updates that its owner has committed with this first id and a new one. */
