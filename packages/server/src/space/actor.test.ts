@@ -383,6 +383,15 @@ describe('a space that a server has open', () => {
       expect(remarkIn(lastCommitOf(ofCopy, imported, follower, unrelated))).toBeUndefined();
     });
 
+    it('does not let it change the work of the imported update after it in silence', () => {
+      const ofCopy = updateOf(first.replica, 1, { at: 7 });
+      const imported = updateOf(first.replica, 2, { rescued: true });
+      const adopted = { ...latecomer, id: reissued.id };
+      const unrelated = { ...adopted, args: { id: 'unrelated', by: 1 } };
+      expect(remarkIn(lastCommitOf(ofCopy, imported, adopted))).toBe('order');
+      expect(remarkIn(lastCommitOf(ofCopy, imported, unrelated))).toBeUndefined();
+    });
+
     it('protects the next updates of a peer, which names it only once', () => {
       const peer = replicaOf('00000000-0000-8000-8000-000000000000');
       const naming = updateOf(peer, 1, { context, args: { id: 'other', by: 1 } });

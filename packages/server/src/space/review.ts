@@ -129,12 +129,14 @@ export class Review {
 
   /**
    * A device that takes over some updates of a file can send them ahead of their author's earlier
-   * ones. In a recovery, the place of an update says what it follows.
+   * ones. Under their own ids, the numbers before them may be those of a copy, which only that
+   * device can tell. In a recovery, the place of an update says what it follows.
    */
   #missingOfAuthor(update: Update): Position[] {
-    const { formerly, context: { isUnsure, was } } = asClaimed(update);
-    if (formerly === undefined || isUnsure !== true || was !== undefined) return [];
-    return this.#missingIn({ [formerly.replica]: formerly.seq - 1 });
+    const { id, formerly, rescued, context: { isUnsure, was } } = asClaimed(update);
+    if (was !== undefined) return [];
+    if (formerly === undefined) return rescued && id.seq > 1 ? [[id.replica, id.seq - 1]] : [];
+    return isUnsure === true ? this.#missingIn({ [formerly.replica]: formerly.seq - 1 }) : [];
   }
 
   /** The context of a reissued update is newer than what its author knew. */
@@ -165,8 +167,8 @@ export class Review {
 
   /** True if people may have seen the update, or those before it, in another order. */
   #mayBeOutOfPlace(update: Update): boolean {
-    const { id, formerly, context: { awaited, lost, was } } = update;
-    return Boolean(formerly ?? awaited ?? lost ?? was) || this.#isUnplaced(update)
+    const { id, formerly, rescued, context: { awaited, lost, was } } = update;
+    return Boolean(formerly ?? awaited ?? lost ?? was ?? rescued) || this.#isUnplaced(update)
       || Boolean(this.#overtaken.skipped([id.replica, id.seq]));
   }
 
