@@ -68,7 +68,8 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
   readonly #asked: Readonly<Record<Use, Set<SpaceId>>> = { app: new Set(), call: new Set() };
   readonly #outputs: ReplicaOutputs;
   protected phase: Phase = 'new';
-  protected store: Store | undefined;
+  /** Each takeover of the disk brings a new object. Only the host may use or replace it. */
+  store: Store | undefined;
   /**
    * The value of `Store.deletion` in the last store that was used. It shows whether the store was
    * deleted on purpose since.

@@ -30,9 +30,11 @@ export const isLost = <A extends AppDefinition>(
 export function discardHere<A extends AppDefinition>(
   host: ReplicaHost<A>, space: SpaceId, done: Done<void>,
 ): void {
-  const { machine, config: { clock } } = host;
+  const { machine, store, config: { clock } } = host;
   const whenSaved = (open: OpenSpace<A>, looks: number): void => {
     if (host.isClosed || !host.isLeaderTab) return done(failed(replicaClosed()));
+    // The tab has lost the store and taken it over again, so the deletion may not be on disk.
+    if (host.store !== store) return discardHere(host, space, done);
     if (!open.needsReissue && machine.saving.isSaved(open)) return done(succeeded(undefined));
     if (looks === LOOKS_MAX) return done(failed(machine.saveError ?? storeSilent()));
     clock.after(LOOK_MS, () => whenSaved(open, looks + 1));

@@ -1,4 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { takeOver } from '../../drivers/storage/fenced-store.js';
+import type { Store } from '../../drivers/storage/storage.js';
 import { promised } from '../../host/promised.js';
 import { discard } from './stored-spaces.js';
 import { id, ids, world } from './testing/world.js';
@@ -111,6 +113,28 @@ describe('discard', () => {
     await pass(3_000);
     const room = await second.open();
     expect([ids(room), room.pending(), reports]).toEqual([['later', 'theirs'], [], []]);
+  });
+
+  it.each(['open', 'closed'])('does not claim to have deleted the work of a space that is %s if the tab lost the store meanwhile', async (state) => {
+    const { device, server, pass } = world();
+    const { tab, disk, storage } = device();
+    const one = await tab();
+    await one.open();
+    server.deny('room');
+    await one.put('a', 'room', 'draft');
+    if (state === 'closed') await one.close();
+    await pass(3_000);
+    // The next write of the tab fails, and it takes the store back at once.
+    const rival = await promised<Store>((done) => takeOver(storage, done));
+    await promised<void>((done) => rival.close(done));
+
+    const discarding = promised<void>((done) => discard(one.host, id('room'), done));
+    await Promise.allSettled([discarding, pass(3_000)]);
+    await discarding;
+    expect(await disk()).not.toContain('draft');
+    server.grant('room');
+    await pass(3_000);
+    expect(ids(await one.open())).toEqual([]);
   });
 
   it('does not use the number of an update again that the server has committed unheard', async () => {

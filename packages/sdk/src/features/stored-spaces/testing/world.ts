@@ -97,7 +97,7 @@ export function world() {
       await promised<void>((done) => store.close(done));
       return all.flat().join('\n');
     };
-    return { tab, disk };
+    return { tab, disk, storage };
   };
   /** Another device writes a row with the text `secret`. */
   const fill = async (...names: string[]): Promise<void> => {
