@@ -1,7 +1,11 @@
 import { describe, expect, it } from 'vitest';
+import { takeOver } from '../../drivers/storage/fenced-store.js';
+import type { Store } from '../../drivers/storage/storage.js';
+import { promised } from '../../host/promised.js';
 import { TestServer } from '../../host/testing/test-server.js';
 import type { ReplicaId } from '../../protocol/index.js';
 import { takeUnsynced, unsyncedIn } from '../export/rescued-space.js';
+import { forget } from './forget.js';
 import { tendStoredSpaces } from './stored-spaces.js';
 import { app, id, ids, world } from './testing/world.js';
 
@@ -74,6 +78,35 @@ describe('forget', () => {
     await leaderTab.close();
     await leaderTab.forget();
     expect(await other.stored()).toEqual([]);
+  });
+
+  it.each([
+    { next: 'the same tab', isWriting: false },
+    { next: 'the same tab', isWriting: true },
+    { next: 'another tab', isWriting: false },
+    { next: 'another tab', isWriting: true },
+  ])('deletes the rows if the tab loses the store and $next takes it (behind another write: $isWriting)', async ({ next, isWriting }) => {
+    const { clock, device, fill, pass } = world();
+    await fill('room');
+    const { tab, disk, storage } = device();
+    const one = await tab();
+    const nextLeader = next === 'another tab' ? await tab() : one;
+    await one.open();
+    const hall = await one.open('hall');
+    await pass(3_000);
+    expect(await disk()).toMatch('secret');
+    // The next write of the tab fails.
+    const rival = await promised<Store>((done) => takeOver(storage, done));
+    await promised<void>((done) => rival.close(done));
+    if (isWriting) hall.mutate('put', { id: 'mine' }, clock.now());
+    clock.settle();
+
+    one.host.closeSpace(id('room'));
+    const diskAtSuccess = promised<void>((done) => forget(one.host, id('room'), done)).then(disk);
+    await Promise.allSettled([diskAtSuccess, pass(3_000)]);
+    expect(nextLeader.host.isLeaderTab).toBe(true);
+    expect(await diskAtSuccess).not.toMatch('secret');
+    expect(await one.stored()).not.toContain('room');
   });
 
   it('does not hide that the server was restored in the meantime', async () => {

@@ -54,7 +54,12 @@ export function forget<A extends AppDefinition>(
     // The tab that would send the updates of these receipts again may be gone.
     open.replica.insides.settler.parted.clear();
     machine.release(open, host.now);
-    if (host.isLeaderTab) machine.dropRows(open, () => end(succeeded(undefined)));
+    const { store } = host;
+    const onSaved = (): void => {
+      // A tab that has lost the store counts its writes as done, so the next attempt must decide.
+      if (host.store === store) end(succeeded(undefined));
+    };
+    if (host.isLeaderTab) machine.dropRows(open, onSaved);
     // The end of the turn closes the space here, and tells the leader tab.
     else clock.soon(() => { if (!machine.spaces.has(space)) attempt(); });
   };

@@ -105,5 +105,5 @@ export function world() {
     for (const name of names) await other.put('theirs', name, 'secret');
     await other.end();
   };
-  return { server, reports, pass, device, fill };
+  return { clock, server, reports, pass, device, fill };
 }
