@@ -44,6 +44,7 @@ export function restoreLog<A extends AppDefinition>(
     state.clock.saw(update.lamport);
   }
   log.insert(entries);
+  state.hideCommitted(0);
   for (const entry of log.inCausalOrder) {
     log.release(entry);
     state.ids.noteReissued(entry);

@@ -70,8 +70,8 @@ export interface PendingUpdate {
   /** When the author made the update, in milliseconds since 1970. */
   readonly at: number;
   /**
-   * True if this version of the app doesn't know the mutation. The update is kept and passed on,
-   * but changes nothing here.
+   * True if this version of the app doesn't know the mutation, or if the update is already
+   * committed under another ID. The update is kept and passed on, but changes nothing here.
    */
   readonly opaque: boolean;
   /** The outcome on this device so far. */

@@ -28,7 +28,7 @@ import { RecentLog } from '../log/recent-log.js';
 import { LamportClock } from '../log/lamport-clock.js';
 import { Ledger } from '../log/ledger.js';
 import { RowMigrations } from '../log/row-migrations.js';
-import { TentativeLog } from '../log/log.js';
+import { isSameWish, TentativeLog } from '../log/log.js';
 import type { LogEntry } from '../log/log.js';
 import { Overlay } from '../log/overlay.js';
 import type { Identity } from '../identity/identity.js';
@@ -344,6 +344,23 @@ export class SpaceState<A extends AppDefinition> implements Holding {
     const id = this.ids.reissued.get(updateKey(firstId));
     const entry = id && this.layers.log.get(id);
     return entry?.removed === false ? entry : undefined;
+  }
+
+  /**
+   * Finds the pending updates of other replicas whose reissues are among the recent commits after
+   * `csn`. They run like unknown mutations from now on, which change no row. They stay in the log,
+   * because the updates that follow them could not be accepted or passed on without them.
+   */
+  hideCommitted(csn: number): void {
+    for (const { entry: { body, user } } of this.kept.since(csn)) {
+      if (body?.formerly === undefined) continue;
+      for (const held of this.layers.log.withFirstId(body.formerly)) {
+        const isSame = isSameWish(body, held.update) && (held.user ?? user) === user;
+        if (held.isAwaited || !isSame) continue;
+        held.parsed = { kind: 'unknown' };
+        held.stale = true;
+      }
+    }
   }
 
   /** Finds the own update in the log that had this id first. */
