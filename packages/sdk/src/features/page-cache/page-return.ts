@@ -82,10 +82,13 @@ export function comeBack<A extends AppDefinition>(page: PageReturn<A>): void {
   };
 
   const finish = (next: ReplicaHost<A>): void => {
+    const moves: Move[] = [];
     for (const open of former.machine.spaces.values()) {
-      if (moving.includes(open.space)) handOver(former, next, open.space);
+      if (moving.includes(open.space)) moves.push(...handOver(former, next, open.space));
       else config.onDropped?.(open);
     }
+    renamePredecessors(moves);
+    for (const move of moves) move.finish();
     for (const space of page.spaces()) next.open(space, () => undefined);
     for (const space of moving) next.closeSpace(space, 'call');
     // The app may have gone online or offline since the page is back.
@@ -112,13 +115,22 @@ export function comeBack<A extends AppDefinition>(page: PageReturn<A>): void {
   attempt(returnRetriesMax);
 }
 
-/** Moves everything that the app uses of a space from the host `former` to the host `next`. */
+/** A space on its way to the new host. */
+interface Move {
+  readonly space: SpaceId;
+  /** The own updates that the store does not know. They get consecutive ids, from `nextId` on. */
+  readonly unknown: readonly LogEntry[];
+  nextId(): UpdateId;
+  finish(): void;
+}
+
+/** Begins to move what the app uses of a space from the host `former` to the host `next`. */
 function handOver<A extends AppDefinition>(
   former: ReplicaHost<A>, next: ReplicaHost<A>, space: SpaceId,
-): void {
+): Move[] {
   const before = former.machine.spaces.get(space);
   const now = next.machine.space(space);
-  if (before === undefined || now === undefined) return;
+  if (before === undefined || now === undefined) return [];
   const { replica, acknowledged } = before;
   // The former host may have shown commits that are not on disk yet.
   const isSameHistory = !isForeign(replica.head.history, now.head.history);
@@ -126,9 +138,45 @@ function handOver<A extends AppDefinition>(
   undos.takeOver(replica.insides.state.undos, history === replica.head.history);
   if (isSameHistory && replica.csn > now.csn) catchUp(now, replica);
   reportLostCommits(replica, now);
-  bringUnsaved(replica, now);
-  for (const id of acknowledged.values()) now.accept(id);
-  now.takeViewersOf(replica);
+  const { unknown, others } = moveReceipts(replica, now);
+  const { state, settler } = now.insides;
+  const finish = (): void => {
+    settler.change((batch) => batch.insert(reissued(now.insides, unknown, new Map(), isUnheard)));
+    replica.insides.settler.forget(others);
+    settler.parted.takeOver(replica.insides.settler.parted);
+    toLeaderTab(now);
+    for (const id of acknowledged.values()) now.accept(id);
+    now.takeViewersOf(replica);
+  };
+  const nextId = (): UpdateId => ({ replica: state.ids.replica, seq: state.nextSeq });
+  return [{ space, unknown, nextId, finish }];
+}
+
+const isUnheard = ({ arrival }: LogEntry): boolean => arrival === 0;
+
+/**
+ * An update that was never sent loses its first id, by which later updates of other spaces name it
+ * as their predecessor. They get its new id, or they would no longer wait for it.
+ */
+function renamePredecessors(moves: readonly Move[]): void {
+  const keyOf = (space: string, id: UpdateId, at: number): string =>
+    `${updateKey(id)} ${at} ${space}`;
+  const newIds = new Map<string, UpdateId>();
+  for (const { space, unknown, nextId } of moves) {
+    const { replica, seq } = nextId();
+    unknown.forEach((entry, index) => {
+      const { id, at, formerly } = entry.update;
+      if (!isUnheard(entry) || formerly !== undefined) return;
+      newIds.set(keyOf(space, id, at), { replica, seq: seq + index });
+    });
+  }
+  for (const entry of moves.flatMap(({ unknown }) => unknown)) {
+    const { order } = entry.update;
+    if (order === undefined) continue;
+    const follows = order.follows.map((one) =>
+      ({ ...one, ...newIds.get(keyOf(one.space, one, one.at)) }));
+    entry.update = { ...entry.update, order: { ...order, follows } };
+  }
 }
 
 /**
@@ -161,12 +209,12 @@ function reportLostCommits<A extends AppDefinition>(
 }
 
 /**
- * Moves the receipts, and issues own updates that the store does not know under new ids. Another
- * page may have used their numbers in the meantime.
+ * Moves the receipts of the updates that the store knows. Returns the rest: `unknown` need new ids,
+ * because another page may have used their numbers in the meantime. `others` are of other tabs.
  */
-function bringUnsaved<A extends AppDefinition>(
+function moveReceipts<A extends AppDefinition>(
   former: SpaceReplica<A>, now: SpaceReplica<A>,
-): void {
+): { readonly unknown: readonly LogEntry[]; readonly others: readonly LogEntry[] } {
   const { state, settler } = now.insides;
   const { log } = former.insides.state.layers;
   /**
@@ -214,10 +262,5 @@ function bringUnsaved<A extends AppDefinition>(
       unknown.push(entry);
     }
   }
-  const isUnheard = ({ arrival }: LogEntry): boolean => arrival === 0;
-  now.insides.settler.change((batch) =>
-    batch.insert(reissued(now.insides, unknown, new Map(), isUnheard)));
-  former.insides.settler.forget(others);
-  settler.parted.takeOver(former.insides.settler.parted);
-  toLeaderTab(now);
+  return { unknown, others };
 }
