@@ -1,5 +1,8 @@
 /** Checks the guarantees for programs that sync with each other, without a server. */
-import { byReplica, decodePeerMessage, updateKey, type ReplicaId, type UpdateId } from '@oxbow/sdk/protocol';
+import {
+  byReplica, decodeCertificate, decodePeerMessage, decodeUpdate, profileOf, updateKey,
+  type ReplicaId, type UpdateId,
+} from '@oxbow/sdk/protocol';
 import { neededBy } from '../../../packages/sdk/src/model/run/needs.js';
 import type { Receipt } from '../../../packages/sdk/src/replica/log/receipt.js';
 import type { ReplicaMachine } from '../../../packages/sdk/src/replica/machine.js';
@@ -33,6 +36,10 @@ export class MeshChecks {
   readonly #warned = new Set<string>();
   /** When each signature was first sent to a server. */
   readonly #broughtAt = new Map<string, number>();
+  /** The author of the update with each signature. */
+  readonly #signers = new Map<string, ReplicaId>();
+  /** For each program, the certificates that its present link has lost, as space and replica. */
+  readonly #lostCertificates = new Map<string, Set<string>>();
 
   constructor(setting: Setting, mesh: Mesh) {
     this.#setting = setting;
@@ -65,20 +72,37 @@ export class MeshChecks {
   }
 
   /**
+   * Unlike a real link, a simulated one can lose a certificate and deliver later frames. The server
+   * then cannot check the signatures of that author, so it must give the updates back at once.
+   */
+  swallowed(name: string, frame: string): void {
+    const certified = certifiedBy(frame);
+    if (certified !== undefined) this.#lostCertificates.get(name)?.add(certified);
+  }
+
+  /**
    * Call it for each frame between a program and a server, if all updates are valid. The server may
    * then give one back only after it has waited, because a fault may keep its author away.
    */
   checkGivenBack(name: string, frame: string): void {
+    if (frame.startsWith('{"kind":"hello"')) this.#lostCertificates.set(name, new Set());
+    const lost = this.#lostCertificates.get(name);
+    const certified = certifiedBy(frame);
+    if (certified !== undefined) lost?.delete(certified);
     if (!/^\{"kind":"(signed-updates|refused)"/.test(frame)) return;
     const message = decodePeerMessage(frame);
     const { now } = this.#setting.world;
     if (message.kind === 'signed-updates') {
       for (const update of message.updates) {
         const signature = 'signature' in update ? update.signature : undefined;
-        if (signature !== undefined && !this.#broughtAt.has(signature)) this.#broughtAt.set(signature, now);
+        if (signature === undefined || this.#broughtAt.has(signature)) continue;
+        this.#broughtAt.set(signature, now);
+        this.#signers.set(signature, profileOf(decodeUpdate(update.text).id.replica));
       }
     } else if (message.kind === 'refused') {
-      const isEarly = message.signatures.some((one) => now < (this.#broughtAt.get(one) ?? now) + CARRIED_WAIT_MS);
+      const isEarly = message.signatures
+        .filter((one) => lost?.has(`${message.space} ${this.#signers.get(one) ?? ''}`) !== true)
+        .some((one) => now < (this.#broughtAt.get(one) ?? now) + CARRIED_WAIT_MS);
       if (isEarly) throw new Violation('the server takes the valid updates that a peer brings', `${name} in ${message.space}`);
     }
   }
@@ -132,6 +156,14 @@ export class MeshChecks {
       throw new Violation('an update is committed after those that its author had seen', `${updateKey(id)} before ${late}`);
     });
   }
+}
+
+/** The space and the replica that a frame certifies. Undefined if it is not a certificate. */
+function certifiedBy(frame: string): string | undefined {
+  const message = frame.startsWith('{"kind":"certificate"') ? decodePeerMessage(frame) : undefined;
+  if (message?.kind !== 'certificate') return undefined;
+  const { space, replica } = decodeCertificate(message.text);
+  return `${space} ${replica}`;
 }
 
 const wishIn = (args: unknown): unknown =>

@@ -164,6 +164,7 @@ export class Nearby {
   /** Returns the transport to the servers that this program must use. */
   watch(name: string, transport: Transport): Transport {
     if (this.#mesh.isMorning !== true) return transport;
+    this.#setting.network.onSwallowed ??= (client, frame) => this.#checks.swallowed(client, frame);
     return tapped(transport, (frame) => {
       this.#signatureRequests.note(name, frame);
       this.#checks.checkGivenBack(name, frame);

@@ -54,6 +54,8 @@ export class Network {
   faults: NetworkFaults;
   /** Undefined: no device asks for quiet links or compressed frames. */
   readonly lean: LeanLinks | undefined;
+  /** Called for each frame of a client that a hole swallows on its way to a server. */
+  onSwallowed: ((client: string, frame: string) => void) | undefined;
   readonly #world: World;
   readonly #random: Random;
   readonly #wires = new Set<Wire>();
@@ -322,7 +324,7 @@ class Wire {
     const { random, world } = this.#parts;
     const { faults } = this.#network;
     world.trace(`${to.process.name} <- ${this.client} ${frame}`);
-    if (this.#isHole(to)) return;
+    if (this.#swallows(frame, to)) return;
     if (random.chance(faults.loss)) return;
     this.#deliver(frame, to);
     if (random.chance(faults.duplication)) this.#deliver(frame, to);
@@ -337,12 +339,14 @@ class Wire {
     world.after(when - world.now, () => {
       this.#charsLeft -= frame.length;
       if (this.#charsLeft < 0) this.cut(this.#network.reasonOfWear(this.client));
-      if (!this.#isLost && !to.isClosed && !this.#isHole(to)) to.received(frame);
+      if (!this.#isLost && !to.isClosed && !this.#swallows(frame, to)) to.received(frame);
     });
   }
 
-  #isHole(to: End): boolean {
-    return this.#hole || this.#network.isHole(this.client, to === this.#clientEnd);
+  #swallows(frame: string, to: End): boolean {
+    const isHole = this.#hole || this.#network.isHole(this.client, to === this.#clientEnd);
+    if (isHole && to === this.#serverEnd) this.#network.onSwallowed?.(this.client, frame);
+    return isHole;
   }
 }
 
