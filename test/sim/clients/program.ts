@@ -84,8 +84,10 @@ export class SimProgram implements Viewer, Customer {
   reads = 0;
   /** How to recognise each update in `saved` under a new id, by its present id and its space. */
   readonly #origins = new Map<string, { readonly first: string; readonly receipt: Receipt }>();
-  /** The updates that this program has written, the newest last. */
-  readonly #made: { readonly space: string; readonly id: UpdateId }[] = [];
+  /** The updates that this program has written, the newest last. Each start has a new host. */
+  readonly #made: { readonly space: string; readonly id: UpdateId; readonly host: unknown }[] = [];
+  /** The updates that a crash took before they were saved, by their id and their space. */
+  readonly #lostUnsaved = new Set<string>();
   /** The updates that the user of this program has undone. */
   readonly #undone = new Set<string>();
   /**
@@ -449,7 +451,8 @@ export class SimProgram implements Viewer, Customer {
     if (this.#host !== undefined) this.#parts.setting.authors.wrote(this.name, name, receipt, this.#host.machine);
     this.#parts.setting.orders.get(name)?.wrote(this.name, receipt);
     this.#follow(open, receipt);
-    this.#made.push({ space: name, id: receipt.id });
+    this.#made.push({ space: name, id: receipt.id, host: this.#host });
+    this.#lostUnsaved.delete(`${updateKey(receipt.id)} ${name}`);
   }
 
   /** The user undoes an earlier update, or dismisses a conflict, or repeats the rejected update. */
@@ -524,6 +527,7 @@ export class SimProgram implements Viewer, Customer {
     const key = updateKey(id);
     const entry = truth.entries[(truth.csnByUpdate.get(key) ?? Infinity) - 1];
     if (entry === undefined || entry.csn > replica.head.csn || this.#undone.has(key)) return;
+    if (this.#lostUnsaved.has(`${key} ${name}`)) return;
     const { body, outcome } = entry;
     if (outcome.kind === 'rejected' || (body?.name !== 'add' && body?.name !== 'book')) return;
     // If a snapshot skips a commit, the update keeps the inverse that it had while it was pending.
@@ -747,6 +751,7 @@ export class SimProgram implements Viewer, Customer {
         if (pending.own && pending.receipt !== undefined) this.#follow(open, pending.receipt);
       }
       this.#checkNothingSavedIsGone(open);
+      this.#noteLostUnsaved(open);
       this.#look(space);
       done?.();
     }));
@@ -776,6 +781,23 @@ export class SimProgram implements Viewer, Customer {
       // `checkRolledBack` checks updates that a restored server has forgotten.
       if (truth.everHeld(key)) continue;
       throw new Violation('no saved update is lost', `${key} is gone from ${this.name} after its restart`);
+    }
+  }
+
+  /**
+   * Notes the updates of which a restart has left nothing. One of them may still be committed, for
+   * example from a file, but the program has neither a receipt nor an inverse for it.
+   */
+  #noteLostUnsaved({ name, replica, truth }: OpenSpace): void {
+    const pending = new Set(replica.tentative.flatMap(({ id, formerly = id }) =>
+      [updateKey(id), updateKey(formerly)]));
+    // A later update may have taken the id of a lost one.
+    const hosts = new Map(this.#made.filter(({ space }) => space === name)
+      .map(({ id, host }) => [updateKey(id), host]));
+    for (const [key, host] of hosts) {
+      if (host === this.#host || pending.has(key) || this.#origins.has(`${key} ${name}`)) continue;
+      const isSettledHere = (truth.csnByUpdate.get(key) ?? Infinity) <= replica.head.csn;
+      if (!isSettledHere) this.#lostUnsaved.add(`${key} ${name}`);
     }
   }
 
