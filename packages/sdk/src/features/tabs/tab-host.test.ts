@@ -1402,3 +1402,28 @@ describe('a tab that cannot open the store', () => {
     expect([items(last), last.pending().length]).toEqual([['disk0@a', 'disk1@a', 'memory@a'], 0]);
   });
 });
+
+describe('a user who was verified while the leader tab could not save', () => {
+  test('stays the owner under the next leader tab, which saves for the others', async () => {
+    const { storage, server, start, pass } = profile();
+    server.isDown = true;
+    const disk = fillable(storage, 'store-failed');
+    const [first, second, third] = [await start(undefined, disk), await start(), await start()];
+    const space = await third.open();
+    disk.isFull = true;
+    server.isDown = false;
+    first.host.hurry();
+    await pass(1_000);
+    expect(third.host.machine.user).toBe('ann');
+
+    server.isDown = true;
+    await first.crash();
+    space.mutate('put', put('later'), 1);
+    await pass(1_000);
+    expect(second.host.isLeaderTab).toBe(true);
+    expect(space.stages.unshared.unsaved).toBe(0);
+    await second.crash();
+    await third.crash();
+    expect((await start()).host.machine.user).toBe('ann');
+  });
+});

@@ -113,14 +113,20 @@ export class Identity {
 
   /**
    * Another tab wrote to the store until now, and this tab has taken it over. `profile`: the
-   * identity in the store. If there is none, ours will be written.
+   * identity in the store. If there is none, ours will be written. If it has never had a user, the
+   * other tab may have failed to save the one that a server verified. That user is written now, or
+   * the tabs that know the user would refuse this one.
    */
   adopt(profile: Profile | undefined): void {
     if (profile === undefined) return this.#moveToEmptyStore(this.#profile);
+    const { replica, user, isVerified } = this.#profile;
     this.#isUnsaved = false;
     this.#records.clear();
     this.#profile = profile;
     this.#times.inherited = profile.usedUntil ?? -1;
+    if (user === null || replica !== profile.replica) return;
+    const hasOwner = (profile.user ?? profile.owner) !== undefined;
+    if (isVerified && !hasOwner) this.#moveToEmptyStore({ ...profile, user, isVerified });
   }
 
   /**
