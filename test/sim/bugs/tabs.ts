@@ -149,8 +149,8 @@ const bugs: readonly ListedBug[] = [
     what: 'a tab goes on writing under the former id of its profile',
     breaks: 'everything settles once the faults are over',
     file: `${sdk}/features/tabs/machine/tab-machine.ts`,
-    find: '        return rename(open.replica, profile);',
-    put: '        return open.replica.insides.state.ids.tabNumber === undefined ? rename(open.replica, profile) : undefined;',
+    find: '        return rename(open.replica, profile, isServed);',
+    put: '        return open.replica.insides.state.ids.tabNumber === undefined ? rename(open.replica, profile, isServed) : undefined;',
   },
   {
     name: 'page-returns-as-it-left',

@@ -616,10 +616,9 @@ export class TabMachine<A extends AppDefinition = AppDefinition> implements Comp
         if (isEmpty) open.replica.insides.state.isEmpty = true;
         this.#machine.onHealth();
         const link = this.#upstream?.link;
-        if (link !== undefined && this.#servedAs.get(space)?.link !== link) {
-          this.#servedAs.set(space, { link, profile });
-        }
-        return rename(open.replica, profile);
+        const isServed = link !== undefined && this.#servedAs.get(space)?.link === link;
+        if (link !== undefined && !isServed) this.#servedAs.set(space, { link, profile });
+        return rename(open.replica, profile, isServed);
       }
       case 'kept':
         if (this.#dropsBorrowed(message.space, message.head)) return;

@@ -118,3 +118,14 @@ test('the waiting updates of another replica are removed if the server has commi
   space.receiveBase({ history: 'h', csn: 1, at: 1, lamport: 7, ledger, pages: [] });
   expect(ids(space)).toEqual([]);
 });
+
+test('a tab that is still loading a space recognizes the updates that were sent before a change of the replica id', () => {
+  const { space } = new OneSpace(shelfApp);
+  const { state } = space.insides;
+  becomeFollower(space);
+  state.ids.tabNumber = undefined;
+  rename(space, NEW, true);
+  space.receiveUpdates([tabsUpdate('me')]);
+  expect(state.layers.log.entries.map(({ own }) => own)).toEqual([true]);
+  expect(state.ids.nextProfile).toBe(NEW);
+});

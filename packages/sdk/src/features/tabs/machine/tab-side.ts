@@ -155,12 +155,17 @@ export function issuedAnew<A extends AppDefinition>({ insides: { state } }: Spac
 /**
  * The leader tab has given this browser another replica id in this space. The updates of this tab
  * get that id when everything that was made under the old one is known here.
+ *
+ * `isServed`: the leader tab has begun to send the space under the old id. Its updates may still be
+ * on their way, and must be recognized as our own even if this tab has no number yet.
  */
-export function rename<A extends AppDefinition>({ insides }: Space<A>, profile: ReplicaId): void {
+export function rename<A extends AppDefinition>(
+  { insides }: Space<A>, profile: ReplicaId, isServed = false,
+): void {
   const { state } = insides;
   if (profile === state.ids.profile && state.ids.nextProfile === undefined) return;
   if (profile === state.ids.nextProfile) return;
-  if (state.ids.tabNumber === undefined) {
+  if (state.ids.tabNumber === undefined && state.ids.nextProfile === undefined && !isServed) {
     state.ids.profile = profile;
     return;
   }
