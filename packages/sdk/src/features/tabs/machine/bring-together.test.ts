@@ -6,7 +6,7 @@ import { committed, OneSpace } from '../../../replica/testing/one-space.js';
 import { Primary } from '../../../replica/testing/primary.js';
 import { shelfApp } from '../../../replica/testing/shelf-app.js';
 import { fromDisk, toDisk } from './bring-together.js';
-import { becomeFollower, toldApplied, toldKept } from './tab-side.js';
+import { becomeFollower, forgetIssuedAnew, toldApplied, toldKept } from './tab-side.js';
 
 const REFUSED: Outcome = { kind: 'rejected', code: 'shelf-full' };
 const ITEM = { id: 'x', shelf: 'a', rank: 0 };
@@ -79,4 +79,24 @@ test('a restore reports a lost update although the disk and the tab both keep a 
   tab.space.receiveBase(primary.base());
   expect(tab.errors).toMatchObject([{ code: 'updates-rolled-back' }]);
   expect(tab.errors[0]?.message).toContain('has lost 1 of your updates');
+});
+
+test('a tab that takes over the disk keeps an update that was reissued under its first id', () => {
+  const [tab, disk] = [new OneSpace(shelfApp), new OneSpace(shelfApp)];
+  becomeFollower(tab.space);
+  const receipt = tab.mutate('put', ITEM);
+  const [entry] = tab.space.insides.state.layers.log.entries;
+  assert(entry);
+  // A page that comes back does this if nobody has used the number meanwhile.
+  entry.update = { ...entry.update, formerly: entry.update.id };
+  becomeFollower(disk.space);
+  disk.space.insides.state.ids.tabNumber = undefined;
+  disk.space.receiveUpdates([entry.update]);
+  tab.mutate('put', { ...ITEM, id: 'y' });
+
+  forgetIssuedAnew(tab.space, disk.space);
+  fromDisk(tab.space, disk.space);
+  expect(tab.space.tentative.map(({ id }) => id.seq)).toEqual([1, 2]);
+  expect(tab.space.insides.state.held(receipt.id)?.receipt).toBe(receipt);
+  expect(toDisk(tab.space, disk.space).map(({ id }) => id.seq)).toEqual([2]);
 });

@@ -178,13 +178,17 @@ export function rename<A extends AppDefinition>(
  * Some updates were given new ids in memory, but were never saved under them, and the disk still
  * has them under their first ids. Removes them here, and they come back from the disk. Otherwise
  * they would be done twice.
+ *
+ * A page that comes back may reissue an update under the very id that it had. Such an update stays.
+ * It cannot be done twice, and it would not come back once this tab has made later ones.
  */
 export function forgetIssuedAnew<A extends AppDefinition>(
   { insides: { state, settler } }: Space<A>, { insides: disk }: Space<A>,
 ): void {
   settler.forget(state.layers.log.entries.filter(({ own, stage, update }) => {
     const first = update.formerly && disk.state.held(update.formerly);
-    return own && stage === 'local' && first !== undefined && isSameWish(first.update, update);
+    return own && stage === 'local' && first !== undefined && isSameWish(first.update, update)
+      && updateKey(first.update.id) !== updateKey(update.id);
   }));
 }
 
