@@ -528,9 +528,11 @@ export class SimNode {
     const radix = this.#partitions === undefined ? 36 : 16;
     const { sinceMs = 0 } = swarm.servers.partitions ?? {};
     const groups = world.now < sinceMs ? undefined : this.#partitions;
+    const payloadBytesMax = payloadBytesMaxOf(swarm) + RECORD_HEAD_BYTES;
+    // A segment must hold the largest record, with room for its own marks.
+    const segmentBytes = Math.max(swarm.segmentBytes * 2, payloadBytesMax + 1_024);
     const segments = new SegmentLog(this.directory, {
-      ...segmentLogLimits, segmentBytes: swarm.segmentBytes * 2,
-      payloadBytesMax: payloadBytesMaxOf(swarm) + RECORD_HEAD_BYTES,
+      ...segmentLogLimits, segmentBytes, payloadBytesMax,
     }, groups && ((task) => world.soon(this.process.bound(task))));
     const channels = channelsOf(swarm, groups !== undefined);
     const own = links && new SimNodeLinks(this.process, links, channels, this.#parts.passedEnds);
