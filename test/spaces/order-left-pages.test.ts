@@ -29,7 +29,8 @@ it('an update follows an unsaved one whose number another page has used meanwhil
 
   const page = browser.open();
   const first = await open(true);
-  const [home, work] = [await first.open('home'), await first.open('work')];
+  const home = await first.open('home');
+  const work = await first.open('work');
   await page.leave();
   const earlier = work.mutate.send({ to: 'inbox', id: 'lunch', title: 'at twelve' });
   const later = home.mutate.send({ to: 'inbox', id: 'lunch', title: 'make it one' });

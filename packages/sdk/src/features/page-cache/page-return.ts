@@ -124,7 +124,7 @@ interface Move {
   finish(): void;
 }
 
-/** Begins to move what the app uses of a space from the host `former` to the host `next`. */
+/** Unsaved updates move only in `finish`, because other spaces must learn their new ids first. */
 function handOver<A extends AppDefinition>(
   former: ReplicaHost<A>, next: ReplicaHost<A>, space: SpaceId,
 ): Move[] {

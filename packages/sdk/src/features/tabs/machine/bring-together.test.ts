@@ -82,7 +82,8 @@ test('a restore reports a lost update although the disk and the tab both keep a 
 });
 
 test('a tab that takes over the disk keeps an update that was reissued under its first id', () => {
-  const [tab, disk] = [new OneSpace(shelfApp), new OneSpace(shelfApp)];
+  const tab = new OneSpace(shelfApp);
+  const disk = new OneSpace(shelfApp);
   becomeFollower(tab.space);
   const receipt = tab.mutate('put', ITEM);
   const [entry] = tab.space.insides.state.layers.log.entries;
