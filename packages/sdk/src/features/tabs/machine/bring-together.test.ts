@@ -101,3 +101,22 @@ test('a tab that takes over the disk keeps an update that was reissued under its
   expect(tab.space.insides.state.held(receipt.id)?.receipt).toBe(receipt);
   expect(toDisk(tab.space, disk.space).map(({ id }) => id.seq)).toEqual([2]);
 });
+
+test('a tab that takes over the disk keeps an update whose first id now belongs to a similar one', () => {
+  const tab = new OneSpace(shelfApp);
+  const disk = new OneSpace(shelfApp);
+  becomeFollower(tab.space);
+  for (const id of ['a', 'b', 'c', 'd']) tab.mutate('put', { ...ITEM, id });
+  const [first, second, third] = tab.space.insides.state.layers.log.entries;
+  assert(first && second && third);
+  // A page has come back, and moved two updates of the same millisecond up by one number.
+  second.update = { ...second.update, formerly: first.update.id };
+  third.update = { ...third.update, formerly: second.update.id, at: second.update.at };
+  becomeFollower(disk.space);
+  disk.space.insides.state.ids.tabNumber = undefined;
+  disk.space.receiveUpdates([first.update, second.update]);
+
+  forgetIssuedAnew(tab.space, disk.space);
+  fromDisk(tab.space, disk.space);
+  expect(tab.space.tentative.map(({ id }) => id.seq)).toEqual([1, 2, 3, 4]);
+});

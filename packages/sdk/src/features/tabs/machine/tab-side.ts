@@ -179,16 +179,16 @@ export function rename<A extends AppDefinition>(
  * has them under their first ids. Removes them here, and they come back from the disk. Otherwise
  * they would be done twice.
  *
- * A page that comes back may reissue an update under the very id that it had. Such an update stays.
- * It cannot be done twice, and it would not come back once this tab has made later ones.
+ * A page that comes back reissues updates within its own numbers. If the disk has a reissue under
+ * such a first id, that is not the old copy, and the update would not come back once it is removed.
  */
 export function forgetIssuedAnew<A extends AppDefinition>(
   { insides: { state, settler } }: Space<A>, { insides: disk }: Space<A>,
 ): void {
   settler.forget(state.layers.log.entries.filter(({ own, stage, update }) => {
-    const first = update.formerly && disk.state.held(update.formerly);
-    return own && stage === 'local' && first !== undefined && isSameWish(first.update, update)
-      && updateKey(first.update.id) !== updateKey(update.id);
+    const first = update.formerly && disk.state.held(update.formerly)?.update;
+    if (!own || stage !== 'local' || first === undefined) return false;
+    return first.formerly === undefined && isSameWish(first, update);
   }));
 }
 
