@@ -533,8 +533,10 @@ export function checkJoined(
 export function checkReceipt(truth: Truth, receipt: {
   readonly id: UpdateId; readonly name: string; readonly args: unknown; readonly at: number;
   readonly outcome: { readonly kind: string; readonly was?: { readonly kind: string } };
-}, { app, hasPeers, isFromBundle = false }: {
+}, { app, hasPeers, isFromBundle = false, history = '' }: {
   readonly app: AppDefinition; readonly hasPeers: boolean; readonly isFromBundle?: boolean;
+  /** The history that the author's replica follows, if it may be an older one. */
+  readonly history?: string;
 }): void {
   const key = updateKey(receipt.id);
   // After the server was restored from a backup, a receipt still says what it said before. So look
@@ -542,7 +544,9 @@ export function checkReceipt(truth: Truth, receipt: {
   const entries = truth.histories.flatMap((each) => each.get(key) ?? []);
   // If a liar gives two updates the same id, each side of a split group may commit another one.
   const isOwn = ({ body }: CommitEntry): boolean => body?.name === receipt.name && body.at === receipt.at;
-  const entry = (truth.hasBranches ? entries.find(isOwn) : undefined) ?? entries[0];
+  // An update from a file can be committed before and after a restore, with different outcomes. A
+  // replica that has not heard of the restore can only know the outcome in its own history.
+  const entry = (truth.hasBranches ? entries.find(isOwn) : truth.of(history).get(key)) ?? entries[0];
   must(entry !== undefined, 'a receipt tells the truth', () => `${key} is in no log`);
   if (receipt.outcome.kind === 'unknown') return;
   // A tab that was away may first hear of a commit after a restore has taken it back.

@@ -832,6 +832,7 @@ export class SimProgram implements Viewer, Customer {
         app: this.app,
         hasPeers: setting.swarm.mesh !== undefined,
         isFromBundle: this.readBundleAtMs === setting.world.now,
+        history: replica.head.history,
       });
       if (receipt.outcome.kind === 'unknown') {
         if (learnsOutcomes(setting.swarm) && !truth.wasErased && !this.#mayBeOfCopy(receipt, space)) {
