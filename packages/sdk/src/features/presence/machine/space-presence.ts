@@ -3,7 +3,7 @@
  * way that there is, and merges what comes back into one list with one entry for each tab. In the
  * leader tab it also serves that list to the other tabs, as a server does.
  */
-import { OxbowError, type SpaceId } from '../../../protocol/index.js';
+import { OxbowError, type ReplicaId, type SpaceId } from '../../../protocol/index.js';
 import {
   entryKey, type OthersFrame, type PresenceFrame, type TabEntry, type TabValue,
 } from '../../../protocol/presence/frames.js';
@@ -40,6 +40,8 @@ export class SpacePresence {
   readonly #fading = new Map<string, Heard>();
   #fadedMs = 0;
   #isChanged = false;
+  /** Our replica id at the last merge. It decides which entry is this tab's own. */
+  #mergedAs: ReplicaId | undefined;
 
   constructor(machine: ReplicaMachine, space: SpaceId, members: MemberLinks | undefined) {
     this.#machine = machine;
@@ -128,7 +130,7 @@ export class SpacePresence {
       this.#isChanged = true;
     }
     this.gossip?.endTurn(open.replica.profile, tabs);
-    if (this.#isChanged) this.#merge(open, tabs);
+    if (this.#isChanged || this.#mergedAs !== open.replica.profile) this.#merge(open, tabs);
     this.#table.flush(now);
   }
 
@@ -173,11 +175,15 @@ export class SpacePresence {
     { tabNumber: ownNumber, replica: { profile } }: OpenSpace, tabs: readonly TabValue[],
   ): void {
     this.#isChanged = false;
+    this.#mergedAs = profile;
     const { user } = this.#machine;
+    const ownKey = entryKey([profile, ownNumber, user, '']);
     const heard = [...this.#fading.values(), ...this.gossip?.heard ?? []];
     let more = 0;
     for (const subscription of this.#subscriptions.values()) {
-      const others = [...subscription.listed.values()].filter(({ isOurs }) => !isOurs);
+      // The leader tab may have listed this tab under a new replica id before this tab took it.
+      const others = [...subscription.listed.values()]
+        .filter(({ isOurs, entry }) => !isOurs && entryKey(entry) !== ownKey);
       const oursUnlisted = Math.max(0, tabs.length - (subscription.listed.size - others.length));
       more = Math.max(more, subscription.more - oursUnlisted);
       heard.push(...others);
@@ -191,7 +197,7 @@ export class SpacePresence {
       entries.set(entryKey(entry), entry);
     }
     if (this.#served.size > 0) this.#table.replace(entries, more);
-    entries.delete(entryKey([profile, ownNumber, user, '']));
+    entries.delete(ownKey);
     this.#watcher?.(entries, more);
   }
 }
