@@ -206,7 +206,7 @@ export class GroupMember implements PaxosMember {
       case 'refused': return this.#onRefused(from, message, now);
       case 'learn': return this.#onLearn(from, message, now);
       case 'chosen': return this.#onChosen(from, message, now);
-      case 'trimmed': return this.#catchUp.onTrimmed(from, message.upTo, now);
+      case 'trimmed': return this.#onTrimmed(from, message, now);
       case 'take-over': return this.#onTakeOver(from, message, now);
       case 'removed': return this.#onRemoved(message);
     }
@@ -483,6 +483,11 @@ export class GroupMember implements PaxosMember {
       this.#maybeLead(role.candidate, now);
     }
     this.#answerLeader();
+  }
+
+  #onTrimmed(from: MemberId, { upTo }: Said<'trimmed'>, now: number): void {
+    if (this.#role.kind === 'asking') this.#core.learner.chooseUnanimous(upTo);
+    this.#catchUp.onTrimmed(from, upTo, now);
   }
 
   // Membership and hand-over

@@ -54,6 +54,35 @@ test('after a restart, log entries that the tables on disk include count as comm
   expect(member.baseAt(2)).toEqual({ slot: 2, configuration, epoch: ballot });
 });
 
+test('of two voters, one that has lost its tables tells the other which slots it has deleted', () => {
+  const base = { slot: 2, configuration, epoch: ballot };
+  const { member, asked } = restarted([{ kind: 'promised', ballot }, { kind: 'trimmed', base }], 0);
+  const next: Ballot = { round: 2, member: a.id };
+  member.receive(a.id, { kind: 'pre-prepare', ballot: next, fromSlot: 2 }, 0);
+  member.receive(a.id, { kind: 'pre-prepare', ballot: next, fromSlot: 3 }, 0);
+  expect(asked).toEqual(['send trimmed', 'send pre-promise']);
+});
+
+test.each([
+  { voters: [a, b], chosenSlot: 2 },
+  { voters: [a, b, memberOf('c')], chosenSlot: 1 },
+])('a member that wants to lead takes its own value for a deleted slot only if it needed all voters: $voters.length voters', ({ voters, chosenSlot }) => {
+  const command = { kind: 'command', origin: ballot, payload: new Uint8Array([1]) } as const;
+  const base = { slot: 1, configuration: { ...configuration, voters }, epoch: ballot };
+  const { member, asked } = restarted([
+    { kind: 'trimmed', base },
+    { kind: 'accepted', ballot, slot: 2, value: command },
+    { kind: 'accepted', ballot, slot: 3, value: command },
+  ], 1);
+  let now = 0;
+  while (!asked.includes('send pre-prepare')) {
+    now += paxosLimits.tickMs;
+    member.tick(now);
+  }
+  member.receive(a.id, { kind: 'trimmed', upTo: 2 }, now);
+  expect(member.chosenSlot).toBe(chosenSlot);
+});
+
 test('a change of the members is on disk before a member votes among the new members', () => {
   const { member, asked } = restarted([], 0);
   const next = { voters: [b], learners: [] };

@@ -77,7 +77,8 @@ export type PaxosMessage =
   | { readonly kind: 'chosen'; readonly firstSlot: number; readonly values: readonly Value[]; readonly chosenUpTo: number }
   /**
    * The answer to `learn` if the sender has deleted these slots from its log. The receiver must ask
-   * another member, or fetch a copy of the tables.
+   * another member, or fetch a copy of the tables. A member without tables also sends this instead
+   * of its vote, if the receiver needs these slots to lead.
    */
   | { readonly kind: 'trimmed'; readonly upTo: number }
   /** A leader that steps down asks the receiver to become the next leader now. */

@@ -102,12 +102,17 @@ export class Voter {
    * chosen entries than this member, a newer configuration may have made it a voter. This member
    * then asks `from` for these entries.
    *
-   * A member that has lost its tables does not answer a voter that needs entries which it has
-   * deleted. Its promise would make that voter wait for a copy of tables that nobody may have.
+   * A member that has lost its tables does not vote for a voter that needs entries which it has
+   * deleted. Its promise would make that voter wait for a copy of tables that nobody may have. It
+   * only says that they are deleted, and so chosen. See `Learner.chooseUnanimous`.
    */
   #mayAsk(from: MemberId, fromSlot: number, now: number): boolean {
-    const { learner, acceptor: { log } } = this.#core;
-    if (isVoter(learner.configuration, from)) return !learner.lacksState || fromSlot > log.base;
+    const { learner, acceptor: { log }, outputs } = this.#core;
+    if (isVoter(learner.configuration, from)) {
+      if (!learner.lacksState || fromSlot > log.base) return true;
+      outputs.send(from, { kind: 'trimmed', upTo: log.base });
+      return false;
+    }
     if (fromSlot > learner.chosenSlot + 1) this.#catchUp.want(from, now);
     else this.maybeSayRemoved(from);
     return false;

@@ -11,7 +11,7 @@
 import { invariant } from '@oxbow/sdk/protocol';
 import { isSameBallot } from '../data/ballot.js';
 import type { Ballot, MemberId } from '../data/ballot.js';
-import { findMember } from '../data/configuration.js';
+import { findMember, isVoter, quorumSize } from '../data/configuration.js';
 import type { Configuration } from '../data/configuration.js';
 import type { PaxosLimits } from '../data/limits.js';
 import type { PaxosOutputs } from '../data/outputs.js';
@@ -141,6 +141,22 @@ export class Learner {
       this.#take(entry);
     }
     return true;
+  }
+
+  /**
+   * Call this when all slots up to `upTo` are chosen, but their values are not told. Where the only
+   * majority is all voters, as with two, each voter has accepted the chosen value, and later
+   * ballots can only have repeated it. So the value in this member's own log is the chosen one.
+   */
+  chooseUnanimous(upTo: number): void {
+    const { self, acceptor: { log } } = this.#options;
+    while (this.#course.slot < upTo && !this.isHalted) {
+      const { configuration } = this.#course;
+      const isUnanimous = quorumSize(configuration) === configuration.voters.length;
+      const entry = log.at(this.#course.slot + 1);
+      if (!isUnanimous || !isVoter(configuration, self) || entry === undefined) return;
+      this.#take(entry);
+    }
   }
 
   /** Stores chosen values that another member sent. */
