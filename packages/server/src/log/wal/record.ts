@@ -194,12 +194,19 @@ export const continues = (before: ChainPlace, link: ChainLink): boolean =>
   link.link === before.link + 1 &&
   link.index === before.index + (link.kind === 'record' ? 1 : 0);
 
-/** Whether the bytes begin like a log that another version of this program has written. */
+/**
+ * Whether the bytes begin like a log that another version of this program has written. Damage can
+ * change the number of the layout too. But the checksum covers that number: if the first mark is
+ * valid with this layout's number, it was written in this layout.
+ */
 export function isOtherLayout(bytes: Uint8Array): boolean {
   if (bytes.length < 4) return false;
   const magic = bytesOf(bytes).view.getUint32(0, true);
   const number = String.fromCharCode(magic >>> 24);
-  return magic !== MAGIC && (magic & 0xffffff) === MAGIC_STEM && /\d/.test(number);
+  if (magic === MAGIC || (magic & 0xffffff) !== MAGIC_STEM || !/\d/.test(number)) return false;
+  const mark = bytesOf(Uint8Array.from(bytes.subarray(0, MARK_BYTES)));
+  mark.view.setUint32(0, MAGIC, true);
+  return readLink(mark, 0) === undefined;
 }
 
 function checksum(bytes: Uint8Array, offset: number, length: number): number {

@@ -6,7 +6,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import { runs } from '../../../../../test/chance.js';
 import { openSegmentDirectory } from '../../drivers/disk/segment-file.js';
-import { MARK_BYTES, bytesOf, readLink, recordBytes } from './record.js';
+import { CHAIN_START, MARK_BYTES, bytesOf, readLink, recordBytes, sealLink } from './record.js';
 import type { ChainPlace } from './record.js';
 import { scanSegment } from './scan.js';
 import { SegmentLog } from './segment-log.js';
@@ -308,8 +308,20 @@ describe('SegmentLog', () => {
 
   it('reports a log that another version has written', () => {
     const disk = written(3);
-    bytesIn(disk, 'log-0000000001')[3] = 0x39;
+    const file = bytesIn(disk, 'log-0000000001');
+    file[3] = 0x39;
+    // That version's checksum covers its own number of the layout.
+    sealLink(bytesOf(file), 0, { ...CHAIN_START, durable: 0 });
     expect(codeOf(restart(disk).heard)).toBe('log-unreadable');
+  });
+
+  it('does not take a damaged number of the layout for another version', () => {
+    for (let bit = 0; bit < 8; bit++) {
+      const disk = written(3);
+      const file = bytesIn(disk, 'log-0000000001');
+      file[3] = (file[3] ?? 0) ^ (1 << bit);
+      expect(codeOf(restart(disk).heard), `bit ${bit}`).toBe('log-damaged');
+    }
   });
 
   it('reuses old segments as new ones instead of creating files', () => {
