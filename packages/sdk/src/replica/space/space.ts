@@ -571,8 +571,12 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     this.#settler.forgetOthers();
     if (mayReset) this.#settler.setRecoverableCommits([]);
     this.#somethingChanged();
-    const ledger = state.ledger.lines().filter(({ replica }) =>
-      ids.wasOurs(replica) || log.lastSeq(replica) !== undefined);
+    const ledger = state.ledger.lines().flatMap((line) => {
+      const { replica, seq } = line;
+      if (ids.wasOurs(replica) || log.lastSeq(replica) !== undefined) return line;
+      // After a restore, pending updates must name the lost commits that their author had seen.
+      return log.size > 0 ? { replica, seq, user: null } : [];
+    });
     const isReset = mayReset && ledger.length + ids.former.length + log.size === 0 && !ids.lost;
     if (csn === 0) return isReset;
     const empty = { at, lamport, deletedCsn, ledger, pages: [] };

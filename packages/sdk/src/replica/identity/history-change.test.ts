@@ -1,0 +1,38 @@
+/** What a pending update says about lost commits, if its device has lost the right meanwhile. */
+import { expect, test } from 'vitest';
+import { defineApp, mutation, table, unchecked } from '../../model/index.js';
+import { committed, foreign, OneSpace } from '../testing/one-space.js';
+
+interface Item {
+  readonly id: string;
+}
+
+const app = defineApp({
+  name: 'items',
+  version: 1,
+  tables: { item: table<Item>()({ key: 'id' }) },
+  mutations: { put: mutation({ args: unchecked<Item>(), apply: (tx, item) => tx.item.put(item) }) },
+});
+
+function afterCommitOfAnn(): OneSpace<typeof app> {
+  const one = new OneSpace(app);
+  one.commit(committed(1, foreign(['other', 1, 1], ['put', { id: 'a' }]), { user: 'ann' }));
+  return one;
+}
+
+test('a pending update names the lost commits that it saw before the rows were dropped', () => {
+  const one = afterCommitOfAnn();
+  one.mutate('put', { id: 'a' });
+  one.write();
+  one.space.dropRows();
+  const kept = one.space.insides.state.ledger.lines();
+  one.space.receiveBase({ history: 'restored', csn: 0, at: 0, lamport: 0, ledger: [], pages: [] });
+  expect(one.space.tentative.map(({ context }) => context.lost)).toEqual([{ other: 1 }]);
+  expect(kept).toEqual([{ replica: 'other', seq: 1, user: null }]);
+});
+
+test('without pending updates, the numbers of other devices are dropped with the rows', () => {
+  const one = afterCommitOfAnn();
+  one.space.dropRows();
+  expect(one.space.insides.state.ledger.lines()).toEqual([]);
+});
