@@ -16,6 +16,7 @@ import { MemoryDisk, MemoryStore } from '../../../packages/server/src/drivers/te
 import type { EngineHost, OtherGroups, ServingEngine } from '../../../packages/server/src/engine/engine.js';
 import { Node, type NodeParts } from '../../../packages/server/src/host/node.js';
 import { PageLog } from '../../../packages/server/src/in-page/engine/page-log.js';
+import { isWrittenAlone, type SpaceEntries } from '../../../packages/server/src/space/store/state-store.js';
 import { Violation } from '../checks/checkers.js';
 import { checkExpiryOn } from '../checks/expiry.js';
 import { spaceId } from '../clients/open-space.js';
@@ -249,9 +250,10 @@ export class Server {
             clock, troubled: (error) => error && raise(error),
             store: {
               apply: (slot, batches, done) => void clock.after(2, () => {
-                // The log saves several slots at once.
-                disk.appliedSlot = slot - 1;
-                disk.apply(slot, batches);
+                // The log saves several slots at once. Each run has at least one of them.
+                const runs = runsOf(batches);
+                disk.appliedSlot = slot - runs.length;
+                for (const run of runs) disk.apply(disk.appliedSlot + 1, run);
                 for (const { space, entries } of batches) this.commits(space).push(...entries);
                 done();
               }),
@@ -277,6 +279,20 @@ export class Server {
     disk.isBound = true;
     return checkExpiryOn(disk);
   }
+}
+
+/** A server's store writes an erasure alone, but the log of a page knows nothing of erasures. */
+function runsOf(batches: readonly SpaceEntries[]): SpaceEntries[][] {
+  let last: SpaceEntries[] = [];
+  const runs = [last];
+  for (const batch of batches) {
+    if (last.length > 0 && (isWrittenAlone(last) || isWrittenAlone([batch]))) {
+      last = [];
+      runs.push(last);
+    }
+    last.push(batch);
+  }
+  return runs;
 }
 
 interface Tab {
