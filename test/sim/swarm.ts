@@ -1283,11 +1283,11 @@ export function payloadBytesMaxOf(
   const textBytes = text ? 192 * 1_024 : 0;
   // A commit names each peer whose updates it has seen or overtaken.
   const peersBytes = mesh && programs.count >= MANY_PEERS ? 24 * 1_024 : 0;
-  // An update from a file also records which peers have used its rows. With the parts of an update
-  // of several spaces, a few peers are enough to fill an entry.
-  const importsBytes = mesh && gifts > 0 && programs.files.everyMs > 0 ? 6 * 1_024 : 0;
+  // An update that comes from a file, or again after a takeover, also records which peers have used
+  // its rows. With the parts of an update of several spaces, a few peers can fill an entry.
+  const usersOfRowsBytes = mesh && gifts > 0 ? 12 * 1_024 : 0;
   return 3 * 1_024 * (2 + parts + (partitions?.count ?? 0)) + 8 * titleChars + filesBytes +
-    ticketsBytes + textBytes + peersBytes + importsBytes;
+    ticketsBytes + textBytes + peersBytes + usersOfRowsBytes;
 }
 
 /**
