@@ -58,6 +58,7 @@ import { People, type Deeds } from './serverless/people.js';
 import { DatabaseServers } from './servers/database-servers.js';
 import { Rights } from './servers/rights.js';
 import { Servers } from './servers/servers.js';
+import { forgetSlowUpdates } from './servers/slow-code.js';
 import { Rollout } from './releases/rollout.js';
 import { Days } from './set-back/days.js';
 import { truthOf, type Part, type Setting } from './setting.js';
@@ -292,6 +293,7 @@ class Run {
     this.#settle();
     this.#askers?.checkAtRest();
     this.#checkPresence();
+    forgetSlowUpdates(world);
     this.#sufferOutage();
     this.#checkKeeping();
     this.#missPeer();

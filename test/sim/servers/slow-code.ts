@@ -30,3 +30,11 @@ export function durationOf(
   }
   return slow.get(key);
 }
+
+/**
+ * Call this when the run has settled, so that each slow update is committed or lost. A device that
+ * has lost one in a power failure gives its id to the next update, which must not be slow for that.
+ */
+export function forgetSlowUpdates(world: World): void {
+  slowUpdates.delete(world);
+}
