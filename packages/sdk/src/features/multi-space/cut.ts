@@ -38,11 +38,15 @@ export function cutOf<A extends AppDefinition>(
   const cut = csnsOf(second);
   const changes = new Map<SpaceId, readonly CommitEntry[]>();
   for (const [space, replica] of replicas) {
-    const { history, csn = 0 } = first.get(space) ?? {};
+    // A restore numbers the commits anew. A space without commits may not know its history yet.
+    const known = ['', replica.summary().history];
+    const earlier = [first, second].map((heads) => heads.get(space)?.history ?? '');
+    if (!earlier.every((history) => known.includes(history))) return undefined;
+    const csn = first.get(space)?.csn ?? 0;
     const since = replica.insides.state.kept.since(csn);
-    // The server was restored, or has sent all rows at once. So commits cannot be taken back.
+    // If the server has sent all rows at once, commits cannot be taken back.
     const isKept = since.length === replica.csn - csn && since.every(({ before }) => before);
-    if (!isKept || (history !== '' && history !== replica.summary().history)) return undefined;
+    if (!isKept) return undefined;
     if (since.length > 0) changes.set(space, since.map(({ entry }) => entry));
   }
   if (changes.size === 1) return cut;
