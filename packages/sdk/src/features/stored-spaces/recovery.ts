@@ -64,7 +64,12 @@ export class Recovery<A extends AppDefinition> implements Extension {
   endTurn(): void {
     const { machine, isLeaderTab, isClosed } = this.#host;
     if (!isLeaderTab || isClosed) return void (this.#sweepAtMs = 0);
-    this.#noteHistory();
+    if (!this.#noteHistory()) {
+      // An exchange takes its delays when it begins, which may be with the server's first answer.
+      for (const open of machine.spaces.values()) {
+        if (isRecoveringHistory(open.replica.insides.state.history)) this.#pace(open);
+      }
+    }
     const isRecovering = isRecoveringHistory(this.#history);
     if (!isRecovering && !(this.#history && machine.app.access?.keepOwnUpdatesDays)) return;
 
@@ -80,7 +85,8 @@ export class Recovery<A extends AppDefinition> implements Extension {
     for (const peer of machine.syncLinks.values()) for (const { space } of all) peer.changed(space);
   }
 
-  #noteHistory(): void {
+  /** Returns false if no link has named the server's history yet. */
+  #noteHistory(): boolean {
     const { spaces, syncLinks } = this.#host.machine;
     for (const peer of syncLinks.values()) {
       for (const space of spaces.keys()) {
@@ -88,9 +94,10 @@ export class Recovery<A extends AppDefinition> implements Extension {
         if (!history) continue;
         if (history !== this.#history) this.#sweepAtMs = 0;
         this.#history = history;
-        return;
+        return true;
       }
     }
+    return false;
   }
 
   /** False if nothing moves in the space for now, so that other spaces must not wait for it. */
