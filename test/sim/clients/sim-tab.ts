@@ -646,9 +646,11 @@ export class SimTab implements Viewer, Customer {
     const truth = this.#truthOf(space);
     const order = this.#parts.setting.orders.get(space);
     if (receipt.outcome.kind !== 'unknown') {
-      order?.settled(receipt, truth.of(this.#host.machine.space(spaceId(space))?.head.history ?? ''));
+      const history = this.#host.machine.space(spaceId(space))?.head.history ?? '';
+      order?.settled(receipt, truth.of(history));
       const { swarm } = this.#parts.setting;
-      return checkReceipt(truth, receipt, { app: appOf(swarm, this.version), hasPeers: swarm.mesh !== undefined });
+      const app = appOf(swarm, this.version);
+      return checkReceipt(truth, receipt, { app, hasPeers: swarm.mesh !== undefined, history });
     }
     order?.forgotten(receipt);
     const made = madeAs(first, receipt);
