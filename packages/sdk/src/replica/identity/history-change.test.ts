@@ -1,4 +1,4 @@
-/** What a pending update says about lost commits, if its device has lost the right meanwhile. */
+/** What own updates say about lost commits, if their device has lost the right meanwhile. */
 import { expect, test } from 'vitest';
 import { defineApp, mutation, table, unchecked } from '../../model/index.js';
 import { committed, foreign, OneSpace } from '../testing/one-space.js';
@@ -31,7 +31,18 @@ test('a pending update names the lost commits that it saw before the rows were d
   expect(kept).toEqual([{ replica: 'other', seq: 1, user: null }]);
 });
 
-test('without pending updates, the numbers of other devices are dropped with the rows', () => {
+test('a commit that is kept for a recovery names the lost commits that it saw', () => {
+  const one = afterCommitOfAnn();
+  one.mutate('put', { id: 'a' });
+  one.write();
+  one.commit(...one.ownUpdates().map((update) => committed(2, update)));
+  one.space.keepRecoverableCommits('restored');
+  one.space.dropRows();
+  one.space.receiveBase({ history: 'restored', csn: 0, at: 0, lamport: 0, ledger: [], pages: [] });
+  expect(one.space.insides.state.conflicts.list.map(({ lost }) => lost)).toEqual([{ other: 1 }]);
+});
+
+test('without own updates, the numbers of other devices are dropped with the rows', () => {
   const one = afterCommitOfAnn();
   one.space.dropRows();
   expect(one.space.insides.state.ledger.lines()).toEqual([]);

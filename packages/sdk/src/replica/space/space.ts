@@ -574,8 +574,8 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     const ledger = state.ledger.lines().flatMap((line) => {
       const { replica, seq } = line;
       if (ids.wasOurs(replica) || log.lastSeq(replica) !== undefined) return line;
-      // After a restore, pending updates must name the lost commits that their author had seen.
-      return log.size > 0 ? { replica, seq, user: null } : [];
+      // After a restore, own updates must name the lost commits that their author had seen.
+      return log.size + state.recoverableCommits.length > 0 ? { replica, seq, user: null } : [];
     });
     const isReset = mayReset && ledger.length + ids.former.length + log.size === 0 && !ids.lost;
     if (csn === 0) return isReset;
