@@ -98,7 +98,7 @@ export default defineConfig({
   ssr: { resolve: { conditions: ['oxbow-source'], externalConditions: ['oxbow-source'] } },
   test: {
     pool: 'forks',
-    execArgv: [OPTIMIZING_LATE, ...COLLECTING_LATE],
+    execArgv: [OPTIMIZING_LATE, COLLECTING_LATE],
     // test/released/builds.ts reads this.
     env: { OXBOW_OLD_PROGRAMS: isOfGate(set) ? 'few' : 'all' },
     silent: 'passed-only',

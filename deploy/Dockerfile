@@ -2,7 +2,7 @@
 #
 #   docker build -f deploy/Dockerfile -t oxbow .
 
-FROM node:24-slim AS build
+FROM node:26-slim AS build
 RUN install -d -o node -g node /opt/oxbow
 USER node
 WORKDIR /opt/oxbow
@@ -18,7 +18,7 @@ RUN npm ci --ignore-scripts \
       --workspace packages/sdk --workspace packages/server \
  && chmod -R a+rX .
 
-FROM node:24-slim
+FROM node:26-slim
 COPY --from=build --chown=0:0 /opt/oxbow /opt/oxbow
 # A new named volume takes its owner from this folder.
 RUN install -d -o node -g node -m 700 /data

@@ -29,7 +29,7 @@ export function writeBundle(root, folder, options) {
   const outdir = join(root, folder);
   const { outputFiles } = buildSync({
     ...options, absWorkingDir: root, outdir, write: false,
-    bundle: true, splitting: true, packages: 'external', platform: 'node', format: 'esm', target: 'node20',
+    bundle: true, splitting: true, packages: 'external', platform: 'node', format: 'esm', target: 'node26',
   });
   writeFolder(outdir, outputFiles);
 }

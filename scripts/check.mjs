@@ -12,7 +12,7 @@ const isSourceOnly = process.argv.includes('--source');
 const TSC = 'node_modules/typescript-7/bin/tsc';
 const OXLINT = 'node_modules/oxlint/bin/oxlint';
 const WITHOUT_TESTS = ['*.test.ts', '*.test-d.ts', 'testing'].map((pattern) => `--ignore-pattern=${pattern}`);
-const IMPORT_RULES = ['node_modules/dependency-cruiser/bin/dependency-cruise.mjs', 'packages', '--config', '.dependency-cruiser.cjs', '--output-type', 'err'];
+const IMPORT_RULES = ['node_modules/dependency-cruiser/bin/dependency-cruiser.mjs', 'packages', '--config', '.dependency-cruiser.cjs', '--output-type', 'err'];
 /** The steps of a stage need those of the earlier stages, and run two at a time. */
 const stages = [[
   ['types of the packages (pure folders without timers, DOM and Node types)', [TSC, '-b']],

@@ -11,7 +11,6 @@ import { fileURLToPath } from 'node:url';
 import { Worker } from 'node:worker_threads';
 import { build } from './build.mjs';
 import { ensureBrowsers, ensureChromium } from './browsers.mjs';
-import { findNode24 } from './node-24.mjs';
 import { isMissing, needsOf } from './programs.mjs';
 import { ensureInstalled } from './setup.mjs';
 import { printDurations, printLeftOut } from './test-summary.mjs';
@@ -29,10 +28,9 @@ const { filesOf, GATE_PARTS, PARTS, PIECES } = await tsImport('../test/sets.ts',
 
 const { set, isAtLength, args } = readArguments(process.argv.slice(2));
 const isQuick = set === 'quick';
-const node24 = findNode24();
 const isSideBySide = isAtLength && args.length === 0;
 mkdirSync(`${root}/.tmp`, { recursive: true });
-// With this cache, Node 22 and later start the many workers, servers and commands faster. Each run
+// With this cache, Node starts the many workers, servers and commands faster. Each run
 // begins with an empty one, because it would keep the code of temporary files forever.
 process.env.NODE_COMPILE_CACHE = `${root}/.tmp/compile-cache`;
 await rm(process.env.NODE_COMPILE_CACHE, { recursive: true, force: true });
@@ -40,10 +38,9 @@ const environment = { ...process.env, OXBOW_SET: set, ...(isAtLength && { OXBOW_
 const projectsWithTests = isSideBySide ? listProjects() : [];
 // These only compute, and no delay changes their results. So they get a low priority, and use the
 // time in which the installation of the browsers and the other tests wait.
-const computing = isSideBySide ? runProjects('computing', ['simulation', 'pure'], { node: node24, isBehind: true }) : [];
+const computing = isSideBySide ? runProjects('computing', ['simulation', 'pure'], { isBehind: true }) : [];
 build({ checksTypes: false });
 const absent = [...(isQuick ? ensureChromium() : ensureBrowsers()), ...needsOf(filesOf(set)).filter(isMissing)];
-if (node24 === undefined && !isQuick) absent.push('Node 24');
 if (absent.length > 0 && process.env.CI) {
   console.log(`*** No ${absent.join(', no ')}: where CI is set, no test may be left out. ***`);
   console.log('0 passed, 1 failed');
@@ -89,27 +86,26 @@ async function runProjects(name, projects, options) {
 }
 
 /**
- * One Vitest can neither run two projects side by side with different numbers of workers, nor on
- * different versions of Node. The long tests and the browsers begin, because they wait the most,
- * and the short tests then keep the cores busy to the end.
+ * One Vitest cannot run two projects side by side with different numbers of workers. The long tests
+ * and the browsers begin, because they wait the most, and the short tests then keep the cores busy
+ * to the end.
  */
 async function runSideBySide() {
   const browsersThenIsolated = async () => [
-    ...await runProjects('browsers', ['browsers'], { node: node24 }),
-    // In CI, the present Node is the oldest that Oxbow supports.
+    ...await runProjects('browsers', ['browsers']),
     ...await runProjects('isolated', ['node', 'fuzzers']),
   ];
-  const runs = await Promise.all([runProjects('waiting', ['long', 'shared'], { node: node24 }), browsersThenIsolated()]);
-  return [...runs.flat(), ...await runProjects('last', ['last'], { node: node24 })];
+  const runs = await Promise.all([runProjects('waiting', ['long', 'shared']), browsersThenIsolated()]);
+  return [...runs.flat(), ...await runProjects('last', ['last'])];
 }
 
 /** Runs Vitest to its end, and returns a `FileReport` for each test file. */
-async function vitest(name, flags, { isBehind = false, node = process.execPath } = {}) {
+async function vitest(name, flags, { isBehind = false } = {}) {
   const report = `${root}/.tmp/${name}-report.jsonl`;
   writeFileSync(report, '');
   const env = { ...environment, OXBOW_REPORT: report };
   const child = spawn(
-    node,
+    process.execPath,
     [VITEST, 'run', `--reporter=${isQuick ? 'dot' : 'default'}`, '--reporter=./scripts/test-report.mjs', ...flags],
     // In a terminal, each Vitest would redraw the last lines of the others.
     { cwd: root, stdio: ['ignore', isAtLength ? 'pipe' : 'inherit', 'inherit'], env },

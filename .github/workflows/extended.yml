@@ -47,7 +47,7 @@ jobs:
         ]
     # `.ci/run` installs Debian's packages as root, and some tests make namespaces.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --privileged --init --shm-size 2g
     steps:
       - uses: actions/checkout@v5

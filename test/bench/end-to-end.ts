@@ -10,8 +10,6 @@ import type { Order } from './end-to-end/clients.js';
 import { clientWeight, contenders, type Running } from './end-to-end/contenders.js';
 import { scratch } from './own-server.js';
 
-const NODE_MIN = 22;
-
 interface Options {
   readonly isQuick: boolean;
   /** The names of the products to run, with commas. Default: all. */
@@ -23,9 +21,6 @@ interface Options {
 type Figures = Record<string, number>;
 
 export async function measureEndToEnd({ isQuick, peers, profile }: Options): Promise<Figures> {
-  if (Number.parseInt(process.versions.node, 10) < NODE_MIN) {
-    throw new Error(`Zero and Hocuspocus need Node ${NODE_MIN} or newer. Run this with Node 24.`);
-  }
   const all = Object.keys(contenders);
   const names = peers?.split(',') ?? all;
   const unknown = names.find((name) => !all.includes(name));

@@ -19,8 +19,8 @@ import { startClock } from './processor-time.js';
 import { median, quantile } from './statistics.js';
 
 const scratch = fileURLToPath(new URL('../../.tmp/bench', import.meta.url));
-/** The growth hardly depends on the size of the file, but on the version of Node. */
-const GROWTH_MB_MAX = Number.parseInt(process.versions.node, 10) < 22 ? 50 : 100;
+/** The growth hardly depends on the size of the file. */
+const GROWTH_MB_MAX = 100;
 const FULL = { largeMib: 1_024, timedMib: 64, rounds: 3, measureMs: 1_500 };
 const QUICK = { largeMib: 16, timedMib: 8, rounds: 1, measureMs: 200 };
 

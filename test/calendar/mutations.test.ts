@@ -1,7 +1,7 @@
 /** Runs the calendar's mutations and their inverses directly on tables, as the server does. */
 import { execute, inverseOf, parseArgs, Tables, type ArgsOf, type MutationName } from '@oxbow/sdk/model';
 import type { Effect, Outcome, ReplicaId } from '@oxbow/sdk/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { runs } from '../chance.js';
 import { calendar } from '../../packages/examples/calendar/src/app.js';
@@ -483,8 +483,8 @@ function doubleBooked(bookings: readonly Booking[]): [Booking, Booking] | undefi
 }
 
 describe('the promise of the calendar', () => {
-  it('no sequence of bookings, moves and cancellations books a room twice', () => {
-    fc.assert(
+  it('no sequence of bookings, moves and cancellations books a room twice', async () => {
+    await fc.assert(
       fc.property(steps, (sequence) => {
         const mine = new Calendar();
         for (const room of STARTER_ROOMS.slice(0, 3)) mine.run('addRoom', room);
@@ -497,8 +497,8 @@ describe('the promise of the calendar', () => {
     );
   });
 
-  it('the rows that the updates have written are enough to rebuild the calendar', () => {
-    fc.assert(
+  it('the rows that the updates have written are enough to rebuild the calendar', async () => {
+    await fc.assert(
       fc.property(steps, (sequence) => {
         const mine = new Calendar();
         const copy = new Tables(calendar);

@@ -5,7 +5,7 @@ import { connect, type AddressInfo, type Socket } from 'node:net';
 import { defineApp, mutation, unchecked } from '@oxbow/sdk/model';
 import { createServer } from '@oxbow/server';
 import express from 'express';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
 import { callLimits } from '../../packages/server/src/calls/limits.js';

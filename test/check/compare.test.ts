@@ -2,7 +2,7 @@
  * The comparison behind `oxbow check`, with Zod. libraries.long.test.ts has the other libraries.
  */
 import { defineApp, mutation, table, unchecked } from '@oxbow/sdk';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import * as mini from 'zod/mini';
@@ -158,7 +158,7 @@ test.each<[string, z.ZodType, z.ZodType]>([
   expect(problemsBetween(appWith(zod, narrow), appWith(zod, wide, 3))).toEqual([]);
 });
 
-test('whenever a change of a random schema passes, Zod keeps each old value as it is', () => {
+test('whenever a change of a random schema passes, Zod keeps each old value as it is', async () => {
   const leaves = [
     z.string(), z.string().max(1), z.string().min(1), z.enum(['a']), z.enum(['a', 'bb']), z.number(), z.int(),
     z.int().positive(), z.number().min(1), z.number().lt(1), z.literal(1), z.boolean(), z.literal(true), z.date(),
@@ -172,7 +172,7 @@ test('whenever a change of a random schema passes, Zod keeps each old value as i
   const values = nest(nest(['', 'a', 'bb', 'c', 0, 0.5, 1, 2, true, false, null, new Date(0)]));
   const pairOf = <T>(all: T[]) => fc.tuple(fc.constantFrom(...all), fc.option(fc.constantFrom(...all), { freq: 2 }))
     .map(([was, is]) => [was, is ?? was] as const);
-  fc.assert(fc.property(pairOf(wrappers), pairOf(wrappers), pairOf(leaves), (outer, inner, leaf) => {
+  await fc.assert(fc.property(pairOf(wrappers), pairOf(wrappers), pairOf(leaves), (outer, inner, leaf) => {
     const [was, is] = [outer[0](inner[0](leaf[0])), outer[1](inner[1](leaf[1]))];
     expect(narrowings(describeRows(was), describeRows(was))).toEqual([]);
     fc.pre(narrowings(describeRows(was), describeRows(is)).length === 0);
@@ -181,14 +181,14 @@ test('whenever a change of a random schema passes, Zod keeps each old value as i
   }), { numRuns: runs(500) });
 });
 
-test('any JSON in the place of a schema can be read and compared', () => {
+test('any JSON in the place of a schema can be read and compared', async () => {
   const keyword = fc.constantFrom('$ref', '$defs', 'a', 'type', 'enum', 'const', 'anyOf', 'allOf', 'not', 'items',
     'prefixItems', 'properties', 'required', 'additionalProperties', 'propertyNames', 'maximum', 'pattern', '__proto__');
   const { object } = fc.letrec<{ object: Record<string, unknown>; value: unknown }>((tie) => ({
     object: fc.dictionary(keyword, tie('value'), { maxKeys: 5 }),
     value: fc.oneof({ maxDepth: 4 }, fc.constantFrom('#', '#/$defs/a', 'object', 'array', 1, null, true, false), tie('object'), fc.array(tie('value'), { maxLength: 3 })),
   }));
-  fc.assert(fc.property(object, object, (was, is) => {
+  await fc.assert(fc.property(object, object, (was, is) => {
     expect(() => narrowings(canonicalSchema(was), canonicalSchema(is))).not.toThrow();
   }), { numRuns: runs(3_000) });
 });

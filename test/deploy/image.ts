@@ -1,10 +1,9 @@
 /**
  * Builds deploy/Dockerfile with Buildah, which needs no daemon. Nothing is pulled: the base image
- * is a stand-in with the user `node`, into which this machine's /usr and Node 24 are mounted.
+ * is a stand-in with the user `node`, into which this machine's /usr and Node are mounted.
  */
 import { chmodSync, mkdirSync, readFileSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { findNode24 } from '../../scripts/node-24.mjs';
 import { DEPLOY, ROOT, run } from './tools.js';
 
 export interface Image {
@@ -36,7 +35,8 @@ export async function buildImage(folder: string): Promise<Image> {
   await buildah('config', ...(await baseVariables()).flatMap((variable) => ['--env', variable]), base);
   await buildah('commit', '--format', 'docker', base, baseName);
 
-  const mounts = { '/usr': '/usr', '/usr/local': nodeFolder(), '/etc/ssl': '/etc/ssl' };
+  const nodeFolder = join(realpathSync(process.execPath), '../..');
+  const mounts = { '/usr': '/usr', '/usr/local': nodeFolder, '/etc/ssl': '/etc/ssl' };
   const { stderr } = await buildah(
     'build', '--pull-never', '--isolation', 'chroot', '--format', 'docker', '--file', file, '--tag', 'oxbow',
     ...Object.entries(mounts).flatMap(([to, from]) => ['--volume', `${from}:${to}:ro`]), '.',
@@ -45,12 +45,6 @@ export async function buildImage(folder: string): Promise<Image> {
   const { Docker: { config } } = JSON.parse(await answer('inspect', '--type', 'image', 'oxbow')) as { Docker: Pick<Image, 'config'> };
   const root = await answer('mount', await answer('from', '--pull-never', 'oxbow'));
   return { root, mounts, config, warnings: stderr.split('\n').filter((line) => line.includes('level=warn')) };
-}
-
-function nodeFolder(): string {
-  const node = findNode24();
-  if (node === undefined) throw new Error('Node 24 is not installed.');
-  return join(realpathSync(node), '../..');
 }
 
 function fillBase(root: string): void {

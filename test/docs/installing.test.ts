@@ -9,7 +9,6 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
-import { findNode24 } from '../../scripts/node-24.mjs';
 import { quickStartFiles } from './quick-start.js';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
@@ -27,7 +26,7 @@ function argsOf(program: string): string[] {
 }
 
 /** Makes the folder, with links to the built packages, and starts the server with the app. */
-async function firstApp(node: string) {
+async function firstApp() {
   const cwd = mkdtempSync(join(tmpdir(), 'oxbow-from-scratch-'));
   onTestFinished(() => rmSync(cwd, { recursive: true, force: true }));
   const save = (name: string, code = ''): void => writeFileSync(join(cwd, name), code);
@@ -38,7 +37,7 @@ async function firstApp(node: string) {
   save('app.ts', APP);
 
   const oxbow = [join(root, 'packages/server/bin/oxbow.js'), ...argsOf('oxbow'), '--port', '0'];
-  const server = spawn(node, oxbow, { cwd });
+  const server = spawn(process.execPath, oxbow, { cwd });
   const ended = once(server, 'close');
   onTestFinished(async () => {
     server.kill();
@@ -56,7 +55,7 @@ async function firstApp(node: string) {
     return [join(root, 'node_modules/tsx/dist/cli.mjs'), ...argsOf('tsx')];
   }
   async function outputOf(args: string[]): Promise<string> {
-    const { stdout, stderr } = await run(node, args, { cwd, env: { ...process.env, FORCE_COLOR: '0' } });
+    const { stdout, stderr } = await run(process.execPath, args, { cwd, env: { ...process.env, FORCE_COLOR: '0' } });
     expect(stderr + printed, 'Node warns of nothing').not.toMatch(/\(node:\d+\)/);
     return stdout;
   }
@@ -66,7 +65,7 @@ async function firstApp(node: string) {
 const BOOKED = "booked: [ 'blue' ]\n{ kind: 'applied' }\n";
 
 test('the app from scratch books a room, and its rule rejects or moves the next booking', async () => {
-  const { cwd, main, outputOf } = await firstApp(process.execPath);
+  const { cwd, main, outputOf } = await firstApp();
   expect(await outputOf(main())).toBe(BOOKED);
 
   expect(await outputOf(main()))
@@ -91,12 +90,4 @@ test('the README and the first page of the site show the rule of the app from sc
   expect(shown).toContain('unique:');
   const fields = shown.replace(/^(const .*|\}\);)$/gm, '').split(/^ {2}(?=\S)/m);
   for (const field of fields) expect(bare(APP)).toContain(bare(field));
-});
-
-const node24 = findNode24();
-
-// `npm test` says if this test is left out, and fails then in CI.
-test.runIf(node24 !== undefined)('under Node 24, the printed commands serve the app from scratch and book a room', async () => {
-  const { main, outputOf } = await firstApp(node24 ?? '');
-  expect(await outputOf(main())).toBe(BOOKED);
 });

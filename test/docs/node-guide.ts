@@ -29,8 +29,8 @@ export async function followGuide() {
   const { default: app } = await import(pathToFileURL(join(cwd, 'app.js')).href) as { default: AppDefinition };
   const stage = await Stage.start(app);
 
-  function start(args: readonly string[], env: NodeJS.ProcessEnv = {}, node = process.execPath) {
-    const child = spawn(node, args, {
+  function start(args: readonly string[], env: NodeJS.ProcessEnv = {}) {
+    const child = spawn(process.execPath, args, {
       cwd, env: { SYNC_URL: stage.url, SYNC_TOKEN: 'ann', TASKS_DIR: join(cwd, 'tasks'), ...env },
     });
     const printed = { stdout: '', stderr: '' };

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { runInNewContext } from 'node:vm';
 import type { ReplicaId, SpaceId } from '@oxbow/sdk/protocol';
 import { Command } from 'commander';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SignJWT } from 'jose';
 import { afterAll, expect, test } from 'vitest';
 import { withFlags } from '../../packages/server/src/cli/flags/flag-table.js';
@@ -101,10 +101,10 @@ test('an unusable claim gives nothing, leaves the other rights, and is logged on
   expect(events).toEqual(['claim-unusable', 'claim-unusable']);
 });
 
-test("no accepted pattern lets one organisation into another's space", () => {
+test("no accepted pattern lets one organisation into another's space", async () => {
   const textOf = (...units: string[]) => fc.string({ unit: fc.constantFrom(...units), maxLength: 3 });
   const around = textOf('a', '/', '{', '}', '*', '-', '{o.id}');
-  fc.assert(fc.property(around, around, textOf('a', '/', '*', '}', '-'), (before, after, other) => {
+  await fc.assert(fc.property(around, around, textOf('a', '/', '*', '}', '-'), (before, after, other) => {
     let defaults: DefaultSpaces;
     try {
       defaults = new DefaultSpaces([`${before}{o.id}${after}`], { log: () => undefined });

@@ -8,9 +8,8 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, write
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
-import { delimiter, dirname, join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { expect, onTestFailed, onTestFinished } from 'vitest';
-import { findNode24 } from '../../scripts/node-24.mjs';
 import { freePorts } from '../bench/free-ports.js';
 import { printed } from '../e2e/processes.js';
 import { followedProject } from './bare-projects.js';
@@ -25,8 +24,6 @@ export async function exampleProject(example: Example) {
   const [webPort, syncPort] = await freePorts(2);
   const env: NodeJS.ProcessEnv = {
     ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !OF_THIS_RUN.test(name))),
-    // SvelteKit 3 cannot build on Node 20.
-    PATH: dirname(findNode24() ?? process.execPath) + delimiter + process.env['PATH'],
     PORT: String(webPort), HOST: 'localhost', OXBOW_PORT: String(syncPort), NEXT_TELEMETRY_DISABLED: '1', NO_COLOR: '1',
     NUXT_TELEMETRY_DISABLED: '1', NUXT_IGNORE_UPDATE_CHECK: '1', NO_UPDATE_NOTIFIER: '1',
     npm_config_audit: 'false', npm_config_update_notifier: 'false', npm_config_ignore_scripts: 'true',

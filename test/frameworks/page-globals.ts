@@ -8,5 +8,3 @@ const window = new Window();
 for (const name of ['window', 'document', 'Element', 'SVGElement', 'Node', 'Text', 'Comment'] as const) {
   vi.stubGlobal(name, window[name]);
 }
-// React reads this while it loads, and Node 20 has none.
-if (!('navigator' in globalThis)) vi.stubGlobal('navigator', window.navigator);

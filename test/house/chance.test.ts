@@ -1,5 +1,5 @@
 /** Random tests can be repeated: test/chance.ts and test/setup.ts give them their seed. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, expect, test, vi } from 'vitest';
 import { readSeed, runs, SEED } from '../chance.js';
 
@@ -15,18 +15,18 @@ function chanceWith(seed: string | undefined, length?: string) {
   return import('../chance.js');
 }
 
-function inputsOfProperty(parameters?: { seed: number }): number[] {
+async function inputsOfProperty(parameters?: { seed: number }): Promise<number[]> {
   const inputs: number[] = [];
-  fc.assert(fc.property(fc.integer(), (input) => void inputs.push(input)), parameters);
+  await fc.assert(fc.property(fc.integer(), (input) => void inputs.push(input)), parameters);
   return inputs;
 }
 
-test('a property that names no seed draws the inputs of SEED each time', () => {
-  const inputs = inputsOfProperty();
+test('a property that names no seed draws the inputs of SEED each time', async () => {
+  const inputs = await inputsOfProperty();
   expect(inputs).toHaveLength(runs(100));
-  expect(inputsOfProperty()).toEqual(inputs);
-  expect(inputsOfProperty({ seed: SEED })).toEqual(inputs);
-  expect(inputsOfProperty({ seed: SEED + 1 })).not.toEqual(inputs);
+  expect(await inputsOfProperty()).toEqual(inputs);
+  expect(await inputsOfProperty({ seed: SEED })).toEqual(inputs);
+  expect(await inputsOfProperty({ seed: SEED + 1 })).not.toEqual(inputs);
 });
 
 test('two runs draw the same inputs, and another SEED draws others', async () => {

@@ -122,18 +122,18 @@ it('the file of a group with any bytes cut out or changed is refused, or means t
     }), { numRuns: runs(100) });
 });
 
-it('any row comes back from its line, and any other JSON is a row or is refused', () => {
+it('any row comes back from its line, and any other JSON is a row or is refused', async () => {
   const key = fc.constantFrom('a', 'b', '0', 'a.b', 'length');
   const value = fc.anything({ key, maxDepth: 2, maxKeys: 3, withBigInt: true, withSet: true, withMap: true, values: [
     fc.double(), fc.string(), fc.constantFrom(undefined, null, new Date(5), new Date(5).toISOString()),
   ] });
-  fc.assert(fc.property(fc.dictionary(key, value, { noNullPrototype: true }), (row) => {
+  await fc.assert(fc.property(fc.dictionary(key, value, { noNullPrototype: true }), (row) => {
     expect(readExportLine(rowLine('room', row as never), 1)).toEqual(expect.objectContaining({ row }));
   }), { numRuns: runs(60) });
   const path = fc.array(fc.constantFrom('days', 'from', 'length', 'constructor', 0, 1), { maxLength: 3 });
   const types = fc.array(fc.tuple(path, fc.constantFrom('Date', 'Set', 'Map', 'bigint', 'undefined', 'NaN', '-0')), { maxLength: 2 });
   const row = fc.dictionary(fc.constantFrom('id', 'days', 'from', 'beds', 'cents'), fc.jsonValue({ maxDepth: 2 }));
-  fc.assert(fc.property(fc.record({ row, types }, { requiredKeys: ['row'] }), fc.boolean(), (line, isUnchecked) => {
+  await fc.assert(fc.property(fc.record({ row, types }, { requiredKeys: ['row'] }), fc.boolean(), (line, isUnchecked) => {
     try {
       const item = readExportLine(JSON.stringify({ table: 'stay', ...line }), 1);
       if (item.kind === 'row') effectOfPlain(item, 1, SHAPE, { isUnchecked });
@@ -143,9 +143,9 @@ it('any row comes back from its line, and any other JSON is a row or is refused'
   }), { numRuns: runs(100) });
 });
 
-it('lines that are sorted on disk come back in order, however many runs they fill', () => {
+it('lines that are sorted on disk come back in order, however many runs they fill', async () => {
   const line = fc.oneof(fc.string({ unit: 'grapheme' }), fc.constant('ä😀'.repeat(20_000)));
-  fc.assert(fc.property(fc.array(line, { maxLength: 40, size: 'max' }), fc.integer({ min: 1, max: 50 }), (lines, runChars) => {
+  await fc.assert(fc.property(fc.array(line, { maxLength: 40, size: 'max' }), fc.integer({ min: 1, max: 50 }), (lines, runChars) => {
     const scratch = new Scratch();
     const sorter = scratch.sorter({ runChars, runsMerged: 3 });
     for (const one of lines) sorter.add(one);

@@ -5,7 +5,6 @@ import { connect, type AddressInfo, type Server, type Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { TestAuthority } from '../../packages/server/src/drivers/testing/test-certificates.js';
-import { findNode24 } from '../../scripts/node-24.mjs';
 import { followGuide } from '../docs/node-guide.js';
 
 const OPEN = `
@@ -51,9 +50,7 @@ test('after close, only a short timer keeps a process with a dead connection ali
   expect(await program.ended).toEqual({ code: 0, stdout: 'live\n500\n', stderr: '' });
 });
 
-const node24 = findNode24();
-
-describe.runIf(node24 !== undefined)('with NODE_USE_ENV_PROXY', () => {
+describe('with NODE_USE_ENV_PROXY', () => {
   test.each(['ws', 'wss'])('a socket to a %s: URL goes through the proxy', async (scheme) => {
     const { stage, save, start } = await followGuide();
     const authority = new TestAuthority();
@@ -86,7 +83,7 @@ describe.runIf(node24 !== undefined)('with NODE_USE_ENV_PROXY', () => {
     const { ended } = start(['proxied.js'], {
       SYNC_URL: scheme === 'ws' ? stage.url : `wss://localhost:${tlsPort}/sync`,
       NODE_USE_ENV_PROXY: '1', HTTP_PROXY: proxyUrl, HTTPS_PROXY: proxyUrl, NODE_EXTRA_CA_CERTS: 'ca.pem',
-    }, node24);
+    });
     expect(await ended).toMatchObject({ code: 0, stdout: 'websocket false\n' });
     expect(seen[0]).toBe(scheme === 'ws' ? `GET http://127.0.0.1:${stage.port}/sync` : `CONNECT localhost:${tlsPort}`);
   });

@@ -3,7 +3,6 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import ts from 'typescript';
-import { findNode24 } from '../../scripts/node-24.mjs';
 import { examplesOf } from '../docs/examples.js';
 import { fetchedPackages } from '../install/fetched-packages.js';
 import { bundled, expectLaws, here, run, scratch } from './with-library.js';
@@ -13,17 +12,16 @@ const modules = fetchedPackages(folder, {
   '@capacitor-community/sqlite': '8.1.1', '@types/better-sqlite3': '7.6.13',
   'better-sqlite3': '12.11.1', 'expo-sqlite': '59.0.3',
 }, ['--legacy-peer-deps']);
-const node24 = findNode24() ?? '';
 
-test.runIf(node24 !== '').each(['expo-sqlite', 'capacitor'])('a store in %s obeys the storage laws', (library) =>
-  expectLaws(node24, library, modules));
+test.each(['expo-sqlite', 'capacitor'])('a store in %s obeys the storage laws', (library) =>
+  expectLaws(library, modules));
 
-test.runIf(node24 !== '').each([
+test.each([
   ['expo-sqlite', false], ['capacitor', true],
 ])("the manual's client for %s keeps each user's work across logins (reload: %s)", async (library, reloads) => {
   const example = examplesOf(readFileSync(here('../../docs/frameworks/phones.md'), 'utf8')).find((code) => code.includes(library));
   const recipe = ts.transpile(String(example).replace(/^import .*|^export /gm, ''), { target: ts.ScriptTarget.ES2023 });
-  const { stdout } = await run(node24, [await bundled('manual-client.js', library, modules), scratch(), recipe, String(reloads)]);
+  const { stdout } = await run(process.execPath, [await bundled('manual-client.js', library, modules), scratch(), recipe, String(reloads)]);
   expect(JSON.parse(stdout)).toEqual([[], [], [], ['kept']]);
 });
 
@@ -33,8 +31,7 @@ test('a store in better-sqlite3 obeys the storage laws', async () => {
     const env = { ...process.env, CFLAGS: '-O0', CXXFLAGS: '-O0' };
     await run('npm', ['run', 'build-release', '--silent'], { cwd: join(modules, 'better-sqlite3'), env });
   }
-  // npm builds for the Node on the PATH, which may not be the one that runs this test.
-  await expectLaws('node', 'better-sqlite3', modules);
+  await expectLaws('better-sqlite3', modules);
 }, 600_000);
 
 test("sqlite() accepts the libraries' own types, but not a promise", () => {

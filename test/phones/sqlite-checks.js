@@ -1,7 +1,6 @@
 /**
  * A program that runs the storage laws, and what else must hold on SQLite, with one library. It
- * prints a list of failures. It is a program because `node:sqlite` needs a newer Node than the
- * tests.
+ * prints a list of failures.
  */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';

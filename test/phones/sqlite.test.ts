@@ -1,4 +1,4 @@
-/** `sqlite()` on `node:sqlite`. `npm test` says if Node 24 is missing, and fails then in CI. */
+/** `sqlite()` on `node:sqlite`. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync } from 'node:fs';
@@ -7,18 +7,17 @@ import { createInterface } from 'node:readline';
 import { createServer } from '@oxbow/server';
 import { expect, onTestFinished, test } from 'vitest';
 import { testApp as app } from '../../packages/server/src/group/testing/test-app.js';
-import { findNode24 } from '../../scripts/node-24.mjs';
 import { album } from '../files/album-app.js';
 import { bundled, expectLaws, run, scratch } from './with-library.js';
 
-const node = findNode24() ?? '';
+const node = process.execPath;
 
-test.runIf(node !== '')('a store in node:sqlite obeys the storage laws', () => expectLaws(node, 'node-sqlite'));
+test('a store in node:sqlite obeys the storage laws', () => expectLaws('node-sqlite'));
 
-test.runIf(node !== '')('a store obeys the laws on a connection that returns lists and bigints', () =>
-  expectLaws(node, 'node-sqlite-options'));
+test('a store obeys the laws on a connection that returns lists and bigints', () =>
+  expectLaws('node-sqlite-options'));
 
-test.runIf(node !== '')('a replica on SQLite survives kill -9 with all saved updates, and each is committed once, also from a backup', async () => {
+test('a replica on SQLite survives kill -9 with all saved updates, and each is committed once, also from a backup', async () => {
   const [program, path] = [await bundled('sqlite-writer.js', 'node-sqlite'), join(scratch(), 'replica.db')];
   let saved = 0;
   for (const more of [1, 7, 30, 100, 3]) {
@@ -52,7 +51,7 @@ test.runIf(node !== '')('a replica on SQLite survives kill -9 with all saved upd
   }
 });
 
-test.runIf(node !== '')('a file on SQLite survives a restart, is sent without WebCrypto, and leaves no record', async () => {
+test('a file on SQLite survives a restart, is sent without WebCrypto, and leaves no record', async () => {
   const program = await bundled('sqlite-files.js', 'node-sqlite');
   const server = createServer({ app: album, data: scratch(), port: 0, auth: { devAuth: true }, logger: { log: () => undefined } });
   const { url } = await server.listen();
@@ -64,7 +63,7 @@ test.runIf(node !== '')('a file on SQLite survives a restart, is sent without We
   }
 });
 
-test.runIf(node !== '')('a start on SQLite skips the slow hashes, but still reports damage and never shows it', async () => {
+test('a start on SQLite skips the slow hashes, but still reports damage and never shows it', async () => {
   const program = await bundled('sqlite-sums.js', 'node-sqlite');
   const server = createServer({ app: album, data: scratch(), port: 0, auth: { devAuth: true }, logger: { log: () => undefined } });
   const { url } = await server.listen();

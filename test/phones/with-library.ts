@@ -35,10 +35,10 @@ export async function bundled(program: string, library: string, modules = ''): P
   return outfile;
 }
 
-export async function expectLaws(node: string, library: string, modules?: string): Promise<void> {
+export async function expectLaws(library: string, modules?: string): Promise<void> {
   const program = await bundled('sqlite-checks.js', library, modules);
   for (const journal of ['DELETE', 'WAL']) {
-    const { checks, failures } = JSON.parse((await run(node, ['--expose-gc', program, scratch(), journal])).stdout);
+    const { checks, failures } = JSON.parse((await run(process.execPath, ['--expose-gc', program, scratch(), journal])).stdout);
     expect({ journal, failures }).toEqual({ journal, failures: [] });
     expect(checks).toBeGreaterThan(20);
   }

@@ -1,16 +1,11 @@
 /**
  * A device of depot-app.ts, whose `sqlite()` store has a record that is large enough for a
- * checksum. It is a program, because it needs Node 24.
+ * checksum.
  */
-import { createRequire } from 'node:module';
+import { DatabaseSync } from 'node:sqlite';
 import { openReplica } from '@oxbow/sdk/node';
-import { sqlite, type SqliteDatabase } from '@oxbow/sdk/sqlite';
+import { sqlite } from '@oxbow/sdk/sqlite';
 import { depots } from './depot-app.js';
-
-// reason: the types of Node 20 lack this module.
-const { DatabaseSync } = createRequire(import.meta.url)('node:sqlite') as {
-  readonly DatabaseSync: new (path: string) => SqliteDatabase & { close(): void };
-};
 
 const [, , step, path = ''] = process.argv;
 const database = new DatabaseSync(path);

@@ -9,11 +9,10 @@ import { memory, openReplica, server } from '@oxbow/sdk/node';
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import { describe, expect, test } from 'vitest';
 import { importFile } from '../../packages/server/src/cli/import/import-file.js';
-import { findNode24 } from '../../scripts/node-24.mjs';
 import { buildsWith, Scene, WAIT } from './accounts-scene.js';
 import { startCafe, today } from './cafe.js';
 import { depots } from './depot-app.js';
-import { runOnNode24 } from './office-servers.js';
+import { runProgram } from './office-servers.js';
 import { casesFor } from './old-programs.js';
 import { startForImport } from './servers.js';
 
@@ -66,8 +65,8 @@ describe.each(buildsWith('depot.gz'))('the depot that build %s stored,', (build)
     expect(stdout).toContain('oxbow-app.json');
   });
 
-  test.runIf(findNode24() !== undefined)('has a sqlite() store whose large record matches its checksum', async () => {
-    const printed = await runOnNode24('depot-sqlite.ts', 'read', join(unpacked().folder, 'cem.db'));
+  test('has a sqlite() store whose large record matches its checksum', async () => {
+    const printed = await runProgram('depot-sqlite.ts', 'read', join(unpacked().folder, 'cem.db'));
     expect(JSON.parse(printed)).toEqual([{ id: 'rope', title: 'rope '.repeat(2_000), price: 1, parts: [] }]);
   });
 });

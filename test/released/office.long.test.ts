@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import { describe, expect, test } from 'vitest';
 import { importFile } from '../../packages/server/src/cli/import/import-file.js';
-import { findNode24 } from '../../scripts/node-24.mjs';
 import { Nodes } from '../cluster/nodes.js';
 import { Scene, WAIT } from './accounts-scene.js';
 import { DAY, hasPhotoAt, leaveWaiting, NOTES, notesAt, sendWaiting, signIn, today } from './office.js';
@@ -13,7 +12,7 @@ import { testWithProgramOf } from './old-programs.js';
 import { oxbow, startForImport, startNode } from './servers.js';
 
 describe.each(buildsWithOffice)('the office that build %s stored:', (build) => {
-  test.runIf(findNode24() !== undefined)('a sqlite() store opens, and its waiting update and file reach the server', async () => {
+  test('a sqlite() store opens, and its waiting update and file reach the server', async () => {
     const scene = new Scene(build);
     const { urls } = await scene.running(startNode(scene.unpack('office-node.gz'), {}, undefined, OFFICE_SERVER));
     const printed = await runSqliteDevice('send', join(scene.unpack('office-devices.gz'), 'cem.db'), urls[0]);

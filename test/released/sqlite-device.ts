@@ -1,12 +1,7 @@
-/** Cem's device, with a `sqlite()` store. It is a program, because it needs Node 24. */
-import { createRequire } from 'node:module';
-import { sqlite, type SqliteDatabase } from '@oxbow/sdk/sqlite';
+/** Cem's device, with a `sqlite()` store. */
+import { DatabaseSync } from 'node:sqlite';
+import { sqlite } from '@oxbow/sdk/sqlite';
 import { leaveWaiting, sendWaiting, signIn } from './office.js';
-
-// reason: the types of Node 20 lack this module.
-const { DatabaseSync } = createRequire(import.meta.url)('node:sqlite') as {
-  readonly DatabaseSync: new (path: string) => SqliteDatabase & { close(): void };
-};
 
 const [, , step, path = '', url = ''] = process.argv;
 const database = new DatabaseSync(path);

@@ -7,7 +7,7 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { startCafe } from './cafe.js';
 import { depots } from './depot-app.js';
-import { runOnNode24 } from './office-servers.js';
+import { runProgram } from './office-servers.js';
 import { packFolder } from './packed-folder.js';
 import { oxbow } from './servers.js';
 
@@ -43,6 +43,6 @@ export async function writeDepot(temporary: string, into: string): Promise<void>
   await oxbow('space', 'export', 'cafe/bar', '--data', join(folder, 'node'), '--to', join(folder, 'items.jsonl'));
   const check = ['check', join(import.meta.dirname, 'depot-app.ts'), '--update'];
   execFileSync(process.execPath, [resolve('packages/server/bin/oxbow.js'), ...check], { cwd: folder });
-  await runOnNode24('depot-sqlite.ts', 'leave', join(folder, 'cem.db'));
+  await runProgram('depot-sqlite.ts', 'leave', join(folder, 'cem.db'));
   packFolder(folder, join(into, 'depot.gz'));
 }

@@ -1,6 +1,6 @@
 /**
  * The part of `npm run fixtures` that uses office-app.ts: files, jobs, locks, a feed and rights
- * from rows, in a data directory and in PostgreSQL. It needs PostgreSQL and Node 24.
+ * from rows, in a data directory and in PostgreSQL. It needs PostgreSQL.
  */
 import 'fake-indexeddb/auto';
 import { mkdirSync, writeFileSync } from 'node:fs';

@@ -16,8 +16,7 @@ import { explain } from './protocol/data/explain.js';
  * replica to a node that is not in your list, but never from an encrypted connection (wss) to an
  * unencrypted one.
  *
- * This function needs a global `WebSocket`, which browsers and Node 22 have. In older versions of
- * Node, import `server` from `@oxbow/sdk/node` instead.
+ * This function needs a global `WebSocket`, which browsers and Node have.
  *
  * Errors: `bad-server-url`.
  *

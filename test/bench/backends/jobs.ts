@@ -10,7 +10,7 @@ import { MISSING, Postgres } from '../postgres.js';
 import { TEXT } from './app.js';
 import { scratch, withNodes } from './served.js';
 
-/** Later versions need Node 22. */
+/** The version with which the figures in the manual were measured. */
 const PG_BOSS = '10.4.2';
 const AT_ONCE = [8, 100];
 const ADDED_TOGETHER = 500;

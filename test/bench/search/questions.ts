@@ -1,22 +1,15 @@
 /**
  * `node scripts/run.mjs test/bench/search/questions.ts FOLDER` searches the answers of the Perl FAQ
  * for each of its questions, which are not indexed. FOLDER has the files `perlfaq1.pod` and so on,
- * from Debian's package `perl-doc`. It needs Node 24, whose SQLite has FTS5.
+ * from Debian's package `perl-doc`.
  */
 import { readdirSync, readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
 import { runQuery, Tables } from '@oxbow/sdk/model';
 import { ranked } from '@oxbow/sdk/search';
 import MiniSearch from 'minisearch';
 import { app } from './search-app.js';
-
-interface Database {
-  exec(sql: string): void;
-  prepare(sql: string): { run(...values: string[]): unknown; all(value: string): { id: string }[] };
-}
-// reason: the types of Node 20 lack this module.
-const { DatabaseSync } = createRequire(import.meta.url)('node:sqlite') as { DatabaseSync: new (path: string) => Database };
 
 const LIMIT = 10;
 const [folder = '/usr/share/perl/5.36/pod'] = process.argv.slice(2);

@@ -11,14 +11,13 @@ import { connect, type Server } from 'node:net';
 import { basename, dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { findNode24 } from '../../../scripts/node-24.mjs';
 import { ROOT, run } from '../tools.js';
 
 const CACHE = join(ROOT, '.tmp/debian');
 const BOOTSTRAP = join(import.meta.dirname, 'bootstrap-debian.sh');
 const INSTALLS_PACKAGES = /^apt |\bnpm install\b/;
 const LARGE_OUTPUT = { maxBuffer: 2 ** 26 };
-const NODE_FOLDER = 'node-v24.0.0-linux-x64';
+const NODE_FOLDER = 'node-v26.0.0-linux-x64';
 
 /** Returns the cached installation from which each machine is copied. */
 async function bootstrapped(): Promise<string> {
@@ -67,8 +66,6 @@ export class Debian {
 
   /** npm's cache is kept between runs. Each `npmUser` needs their own, as they own its files. */
   async boot(npmUser: string): Promise<void> {
-    const node = findNode24();
-    if (node === undefined) throw new Error('This test needs Node 24. Set OXBOW_NODE_24 to its path.');
     await run('cp', ['-a', '--reflink=auto', await bootstrapped(), this.#root]);
     await this.#shareRegistries();
     await this.#downloadNode();
@@ -83,7 +80,7 @@ export class Debian {
       '-ec', `${joinCgroups}; exec "$@" 2>&1`, 'sh', 'setpriv', '--pdeathsig', 'TERM',
       'systemd-nspawn', '--boot', '--quiet', '--directory', this.#root, '--machine', this.#name, '--private-network',
       '--register=no', '--keep-unit', '--link-journal=no', '--resolv-conf=off', '--console=passive',
-      `--bind-ro=${dirname(dirname(fs.realpathSync(node)))}:/opt/node`, `--bind=${npmCache}:/var/cache/npm`,
+      `--bind-ro=${dirname(dirname(fs.realpathSync(process.execPath)))}:/opt/node`, `--bind=${npmCache}:/var/cache/npm`,
     ], { env: { ...process.env, SYSTEMD_NSPAWN_UNIFIED_HIERARCHY: '1' }, stdio: ['ignore', 'pipe', 'ignore'] });
     const output = text(container.stdout);
     const closed = once(container, 'close');
@@ -120,7 +117,7 @@ export class Debian {
     this.write('/etc/resolv.conf', fs.readFileSync('/etc/resolv.conf'));
   }
 
-  /** Stands in for the download from Node's site. The archive links to the Node 24 of the tests. */
+  /** Stands in for the download from Node's site. The archive links to the Node of the tests. */
   async #downloadNode(): Promise<void> {
     const bin = join(dirname(this.#root), NODE_FOLDER, 'bin');
     fs.mkdirSync(bin, { recursive: true });

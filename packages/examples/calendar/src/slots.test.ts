@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { WISHES_MAX, type Booking, type Room } from './shapes.js';
 import {
@@ -139,13 +139,13 @@ describe('free slots', () => {
     ]);
   });
 
-  it('whatever is booked, each suggestion is free and differs from the wanted time', () => {
+  it('whatever is booked, each suggestion is free and differs from the wanted time', async () => {
     const any = fc.record({
       room: fc.constantFrom('blue', 'green', 'hall', 'nook'),
       from: fc.integer({ min: 0, max: 100 }),
       quarters: fc.integer({ min: 1, max: 40 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(any, { maxLength: 40 }), (list) => {
         const bookings = list.map((b, i) =>
           booking(String(i), b.room, b.from / 4, (b.from + b.quarters) / 4),

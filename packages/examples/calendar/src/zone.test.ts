@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { runs } from '../../../../test/chance.js';
 import { changesIn, instantOf, instantsOf, isSameZone, isZone, offsetAt, wallAt, wallOfUtc, type Wall } from './zone.js';
@@ -49,9 +49,9 @@ describe('local times and instants', () => {
     expect(iso(instantOf(wall('2011-12-30T12:00'), 'Pacific/Apia'))).toBe('2011-12-30T22:00:00.000Z');
   });
 
-  it('every instant can be found again from its local time', () => {
+  it('every instant can be found again from its local time', async () => {
     const instant = fc.integer({ min: 0, max: 2 ** 31 }).map((seconds) => seconds * 1000);
-    fc.assert(
+    await fc.assert(
       fc.property(instant, fc.constantFrom(...ZONES), (at, zone) => {
         expect(instantsOf(wallAt(at, zone), zone)).toContain(at);
       }),

@@ -2,7 +2,7 @@
  * The state machine of a replica decides what a client sends and writes to disk, and when. Here the
  * test plays the server, the disk and the clock.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { runs } from '../../../../test/chance.js';
 import {
@@ -513,7 +513,7 @@ describe('the state machine of a replica', () => {
     }
   });
 
-  it('never throws, whatever text arrives at any time', () => {
+  it('never throws, whatever text arrives at any time', async () => {
     const message = fc.constantFrom<Message>(
       { kind: 'ping' }, { kind: 'welcome', version: 1, replica: id('r'), user: null },
       { kind: 'ack', received: 5 }, { kind: 'leave', space: ROOM },
@@ -529,7 +529,7 @@ describe('the state machine of a replica', () => {
       fc.tuple(message.map(encodeMessage), fc.nat(), fc.string()).map(([frame, at, junk]) =>
         frame.slice(0, at % frame.length) + junk + frame.slice(at % frame.length + 1)),
     );
-    fc.assert(fc.property(fc.array(text, { maxLength: 8 }), (frames) => {
+    await fc.assert(fc.property(fc.array(text, { maxLength: 8 }), (frames) => {
       const { machine, link } = live();
       frames.forEach((frame, at) => {
         machine.frame(link, frame, at);

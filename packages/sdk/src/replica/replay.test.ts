@@ -3,7 +3,7 @@
  * step. In each run, several replicas do random things, and the server often decides otherwise than
  * they expected. A failure prints the seed and the steps.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { runs } from '../../../../test/chance.js';
 import { bareEntry } from '../protocol/index.js';
@@ -120,9 +120,9 @@ const SHELVES = ['a', 'b', 'c'];
 
 const step: fc.Arbitrary<Step> = fc.tuple(fc.nat(99), fc.nat(999), fc.nat(999), fc.nat(999));
 
-test('after every step, views, outcomes and live queries are the same as if all updates had run again', () => {
+test('after every step, views, outcomes and live queries are the same as if all updates had run again', async () => {
   let steps = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 3 }), fc.boolean(),
       fc.array(step, { minLength: 10, maxLength: 40, size: 'max' }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { FairMemory } from '../clients/fair-memory.js';
 import { refusable, type Reply } from './reply.js';
@@ -21,9 +21,9 @@ function requestOf(user: string, memory: FairMemory) {
   return { seen, responder };
 }
 
-it('unread answers never exceed the memory, and one user never keeps out the only answer of another', () => {
+it('unread answers never exceed the memory, and one user never keeps out the only answer of another', async () => {
   const size = fc.integer({ min: 5_000, max: BYTES_MAX / 2 });
-  fc.assert(fc.property(fc.array(fc.tuple(fc.boolean(), size), { size: 'medium' }), (steps) => {
+  await fc.assert(fc.property(fc.array(fc.tuple(fc.boolean(), size), { size: 'medium' }), (steps) => {
     const memory = new FairMemory(BYTES_MAX);
     const greedy: ReturnType<typeof requestOf>[] = [];
     let modest: ReturnType<typeof requestOf> | undefined;

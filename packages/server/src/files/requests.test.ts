@@ -1,5 +1,5 @@
 import { createHmac } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
   fileIdOf, fileTarget, isFileId, isSpaceId, signableFile, type SpaceId,
@@ -15,9 +15,9 @@ const RUNS = { numRuns: runs(500) };
 const id = fileIdOf(5, new Uint8Array(32));
 const hmac = (key: string, text: string): string => createHmac('sha256', key).update(text).digest('hex');
 
-test('the address of a file is read as it was written, whatever its texts contain', () => {
+test('the address of a file is read as it was written, whatever its texts contain', async () => {
   const text = fc.string({ unit: fc.oneof(fc.constantFrom(...'&=?/%+#'), fc.string({ unit: 'grapheme' })) });
-  fc.assert(fc.property(fc.record({
+  await fc.assert(fc.property(fc.record({
     id: fc.constant(id), piece: fc.oneof(fc.constantFrom('list' as const, undefined), fc.nat()),
     grant: text, signature: text, type: fc.option(text, { nil: undefined }), name: text,
   }), (request) => void expect(readTarget(fileTarget(request))).toEqual(request)), RUNS);
@@ -69,9 +69,9 @@ test('no header gives a range outside the file', () => {
   }
 });
 
-test('the folder of a space has a safe name, from which the space can be read', () => {
+test('the folder of a space has a safe name, from which the space can be read', async () => {
   expect(spaceKey('foobar' as SpaceId), 'RFC 4648').toBe('mzxw6ytboi');
-  fc.assert(fc.property(fc.stringMatching(/^[!-~]{1,128}$/, { size: 'max' }).filter(isSpaceId), (space) => {
+  await fc.assert(fc.property(fc.stringMatching(/^[!-~]{1,128}$/, { size: 'max' }).filter(isSpaceId), (space) => {
     expect(spaceKey(space)).toMatch(/^[a-z2-7]{2,205}$/);
     expect(spaceOfKey(spaceKey(space))).toBe(space);
   }), RUNS);

@@ -2,7 +2,7 @@
  * Kills a server at random moments, and starts it again from its disk. Every commit that a client
  * has received must still exist exactly once, and at the same position.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { bareEntry, encodeEntry } from '@oxbow/sdk/protocol';
 import type { Update } from '@oxbow/sdk/protocol';
@@ -20,7 +20,7 @@ const step = fc.oneof(
   { weight: 3, arbitrary: fc.record({ kind: fc.constant('disk' as const), most: fc.nat(3) }) },
   { weight: 3, arbitrary: fc.record({ kind: fc.constant('store' as const), most: fc.nat(3) }) },
   { weight: 1, arbitrary: fc.record({
-    kind: fc.constant('crash' as const), kept: fc.infiniteStream(fc.nat(9)),
+    kind: fc.constant('crash' as const), kept: fc.iterator(fc.nat(9), { minLength: Infinity }),
   }) },
 );
 type Step = typeof step extends fc.Arbitrary<infer T> ? T : never;
@@ -134,8 +134,8 @@ function take(run: Run, move: Step): void {
 }
 
 describe('a server that is killed at random moments', () => {
-  it('still has every commit that it sent to clients, and executes every update once', () => {
-    fc.assert(
+  it('still has every commit that it sent to clients, and executes every update once', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const run = new Run();
         for (const move of steps) take(run, move);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { unchecked } from '@oxbow/sdk/model';
 import { presenceLimits } from '@oxbow/sdk/protocol';
@@ -182,12 +182,12 @@ describe('presence at the leader', () => {
     expect(budgets.presence.chars).toBe(2 * presenceLimits.nodeCharsMax);
   });
 
-  it('takes any frame of presence, or ends only that link with bad-message', () => {
+  it('takes any frame of presence, or ends only that link with bad-message', async () => {
     const { server, ann } = two();
     const tab = fc.oneof(fc.jsonValue(), fc.tuple(fc.integer({ min: -1, max: 64 }), fc.string()));
     const number = fc.oneof(fc.nat(), fc.jsonValue());
     const fields = fc.record({ tabs: fc.array(tab), read: number, has: number }, { requiredKeys: [] });
-    fc.assert(fc.property(fields, (more) => {
+    await fc.assert(fc.property(fields, (more) => {
       const eve = server.client('r3', 'eve').open('a');
       show(eve, '', 'a', more);
       expect([undefined, 'bad-message']).toContain(eve.closedWith);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { runs } from '../../../../test/chance.js';
 import type { MemberId } from '../paxos/data/ballot.js';
@@ -60,9 +60,9 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.record({ kind: fc.constant('restart'), by: fc.constant(0) }) },
 );
 
-it('the log keeps a member\'s id, promise and accepted values through any series of trims and restarts', () => {
+it('the log keeps a member\'s id, promise and accepted values through any series of trims and restarts', async () => {
   let given = 0;
-  fc.assert(fc.property(fc.array(step, { minLength: 50, maxLength: 300 }), (steps) => {
+  await fc.assert(fc.property(fc.array(step, { minLength: 50, maxLength: 300 }), (steps) => {
     const segments = new MemorySegments();
     let { disk, wal } = open(segments);
     /** All records that were written so far, in order. */

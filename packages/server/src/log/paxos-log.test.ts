@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { runs } from '../../../../test/chance.js';
 import { baseToText } from '../paxos/codec/base-text.js';
@@ -272,7 +272,7 @@ describe('a PaxosLog group with one member', () => {
     expect(told.slice(0, 4)).toEqual(['first', 'barrier answered', '1', 'barrier answered']);
   });
 
-  it('keeps every chosen payload through any series of crashes, in order and once', () => {
+  it('keeps every chosen payload through any series of crashes, in order and once', async () => {
     const run = fc.record({
       applied: fc.double({ min: 0, max: 1, noNaN: true }),
       steps: fc.array(
@@ -280,11 +280,11 @@ describe('a PaxosLog group with one member', () => {
         { maxLength: 25 },
       ),
       isPowerCut: fc.boolean(),
-      kept: fc.infiniteStream(fc.boolean()),
+      kept: fc.iterator(fc.boolean(), { minLength: Infinity }),
       trims: fc.boolean(),
       passes: fc.boolean(),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(run, { minLength: 1, maxLength: 8 }), (runs) => {
         const bench = new Bench(2_048);
         /** The payload of each slot that was reported as chosen. */

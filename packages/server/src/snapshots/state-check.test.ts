@@ -199,8 +199,8 @@ test('the first byte of a log entry tells whether it contains a command or commi
   expect(isCommand(Buffer.from(encodeBatch([])))).toBe(false);
 });
 
-test('any bytes are either a valid message of the check, or refused with the error bad-message', () => {
-  fc.assert(fc.property(fc.oneof(fc.uint8Array({ maxLength: 300 }), fc.json().map((text) => Buffer.from(text))), (bytes) => {
+test('any bytes are either a valid message of the check, or refused with the error bad-message', async () => {
+  await fc.assert(fc.property(fc.oneof(fc.uint8Array({ maxLength: 300 }), fc.json().map((text) => Buffer.from(text))), (bytes) => {
     try {
       decodeCheckMessage(bytes);
     } catch (error) {

@@ -48,19 +48,19 @@ const messages: fc.Arbitrary<StateMessage> = fc.oneof(
   fc.record({ kind: fc.constant('refused' as const), fetch: count, code: fc.constantFrom(...refusalCodes) }),
 );
 
-test('a message is the same after encoding and decoding', () => {
-  fc.assert(fc.property(messages, (message) => {
+test('a message is the same after encoding and decoding', async () => {
+  await fc.assert(fc.property(messages, (message) => {
     expect(decodeStateMessage(encodeStateMessage(message))).toEqual(message);
   }), { numRuns: runs(2_000) });
 });
 
-test('any bytes are either a valid message, or refused with the error bad-message', () => {
+test('any bytes are either a valid message, or refused with the error bad-message', async () => {
   const mutated = fc.tuple(messages, fc.nat(), fc.nat(255)).map(([message, at, value]) => {
     const encoded = encodeStateMessage(message);
     encoded[at % encoded.length] = value;
     return at % 3 === 0 ? encoded.subarray(0, at % encoded.length) : encoded;
   });
-  fc.assert(fc.property(fc.oneof(bytes(200), mutated), (source) => {
+  await fc.assert(fc.property(fc.oneof(bytes(200), mutated), (source) => {
     try {
       decodeStateMessage(source);
     } catch (error) {
@@ -69,9 +69,9 @@ test('any bytes are either a valid message, or refused with the error bad-messag
   }), { numRuns: runs(20_000) });
 });
 
-test('whatever messages the other server sends, both sides keep to their limits', () => {
+test('whatever messages the other server sends, both sides keep to their limits', async () => {
   const said = fc.array(fc.tuple(messages, fc.constantFrom('x', 'y'), fc.nat(3_000)), { maxLength: 60 });
-  fc.assert(fc.property(said, (steps) => {
+  await fc.assert(fc.property(said, (steps) => {
     let now = 0;
     let reading = 0;
     let opened = 0;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { CommitEntry, ReplicaId, SpaceId, Update, UpdateId } from '@oxbow/sdk/protocol';
 import { decodeUpdate, encodeUpdate, limits } from '@oxbow/sdk/protocol';
@@ -483,9 +483,9 @@ describe('a space that a server has open', () => {
     expect(reasons).toEqual(['update-newer', 'update-newer', 'executed']);
   });
 
-  it('behaves the same after it was read from disk', () => {
+  it('behaves the same after it was read from disk', async () => {
     const step = fc.record({ who: fc.boolean(), hour: fc.nat(3), now: fc.nat(50) });
-    fc.assert(fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
+    await fc.assert(fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
       const awake = actorOf();
       let sleeper = actorOf();
       const seqs = new Map<Author, number>();

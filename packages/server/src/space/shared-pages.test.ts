@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { cutPages, type PageRow } from '@oxbow/sdk/protocol';
 import { runs } from '../../../../test/chance.js';
@@ -9,9 +9,9 @@ const rowOf = (key: number, chars = 30_000): PageRow => [String(100 + key), { te
 const ROWS = Array.from({ length: 40 }, (_, key) => rowOf(2 * key));
 
 describe('the pages that the readers of a space share', () => {
-  it('are those that each reader would cut, whatever has changed in between', () => {
+  it('are those that each reader would cut, whatever has changed in between', async () => {
     const changes = fc.array(fc.tuple(fc.nat(82), fc.option(fc.nat(200_000), { freq: 2 })), { maxLength: 6 });
-    fc.assert(fc.property(changes, (steps) => {
+    await fc.assert(fc.property(changes, (steps) => {
       const shared = new SharedPages(new CacheRoom(4e6));
       let rows = ROWS;
       for (const [key, chars] of steps) {

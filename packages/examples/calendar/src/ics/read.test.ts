@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { runs } from '../../../../../test/chance.js';
 import { SERIES_MAX } from '../shapes.js';
@@ -344,7 +344,7 @@ describe('bad input', () => {
     expect(problems.map(({ reason }) => reason)).toEqual(['The file has more than 5000 events, so the oldest are left out']);
   });
 
-  it('reading never throws, whatever is cut out of a real file or put into it', () => {
+  it('reading never throws, whatever is cut out of a real file or put into it', async () => {
     const texts = ['google', 'outlook', 'apple', 'broken'].map(fixture);
     const damage = fc.record({
       text: fc.constantFrom(...texts),
@@ -355,7 +355,7 @@ describe('bad input', () => {
         fc.constantFrom('\n', 'END:VEVENT\n', 'BEGIN:VEVENT\n', ';', ':', '"'),
       ),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(damage, ({ text, at, cut, put }) => {
         const { events } = read(text.slice(0, at) + put + text.slice(at + cut));
         for (const { start, end } of events) expect(end).toBeGreaterThan(start);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { runs } from '../../../../../test/chance.js';
 import { datesOf } from '../repeat.js';
@@ -78,7 +78,7 @@ it('a series of whole days is written without times, and is a set of bookings ag
   expect(readBack(written(days, 'Elsewhere'))).toHaveLength(5);
 });
 
-it('a series can be read back unchanged, whatever was done to its dates', () => {
+it('a series can be read back unchanged, whatever was done to its dates', async () => {
   const change = fc.record({ at: fc.nat(20), minutes: fc.integer({ min: -20_000, max: 20_000 }) });
   const any = fc.record({
     every: fc.constantFrom('day', 'weekday', 'week', 'month'),
@@ -89,7 +89,7 @@ it('a series can be read back unchanged, whatever was done to its dates', () => 
     moved: fc.array(change, { maxLength: 4 }),
     cancelled: fc.nat(20),
   });
-  fc.assert(fc.property(any, ({ every, quarter, moved, cancelled, ...options }) => {
+  await fc.assert(fc.property(any, ({ every, quarter, moved, cancelled, ...options }) => {
     const from = new Date(Date.UTC(2026, 0) + quarter * HOUR / 4).toISOString().slice(5, 16);
     const dates = series(every, from, options)
       .map((date, index) => later(date, (moved.find(({ at }) => at === index)?.minutes ?? 0) * 60_000))

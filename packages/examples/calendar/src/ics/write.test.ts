@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { runs } from '../../../../../test/chance.js';
 import type { Room } from '../shapes.js';
@@ -99,7 +99,7 @@ describe('exporting a file', () => {
       expect(readCalendar(file, options).events.map(({ notes }) => notes).sort()).toEqual(['', 'Agenda', 'Agenda']);
   });
 
-  it('gives a file that reads back unchanged, whatever the text', () => {
+  it('gives a file that reads back unchanged, whatever the text', async () => {
     const instant = fc.integer({ min: 0, max: 4_000_000_000 }).map((seconds) => seconds * 1000);
     const text = fc.string({ unit: 'grapheme', maxLength: 120 });
     const any = fc.record({
@@ -109,7 +109,7 @@ describe('exporting a file', () => {
       title: text,
       notes: text,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(any, { maxLength: 4 }), (list) => {
         const bookings = list.map(({ minutes, ...b }) => ({
           ...booking,

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { runs } from '../../../../../test/chance.js';
 import { dropped } from '../view/board/board-drag.js';
@@ -76,10 +76,10 @@ describe('the board of a week', () => {
   });
 });
 
-it('the board gives back the time of each booking that it has drawn, except in an hour that comes twice', () => {
+it('the board gives back the time of each booking that it has drawn, except in an hour that comes twice', async () => {
   const zones = ['Europe/Berlin', 'America/New_York', 'Asia/Kolkata', 'Pacific/Apia', 'Australia/Lord_Howe'];
   const quarter = fc.integer({ min: 1, max: 4 * 24 * 364 }).map((n) => Date.UTC(2026, 0, 1) + n * HOUR_MS / 4);
-  fc.assert(
+  await fc.assert(
     fc.property(quarter, fc.constantFrom(...zones), fc.constantFrom('day', 'week'), (start, zone, view) => {
       const clock = new Clock(zone);
       const time = shown(view, zone, clock.dateInput(start));

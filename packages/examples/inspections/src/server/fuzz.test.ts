@@ -1,5 +1,5 @@
 import { fuzz } from '@oxbow/server/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { MAIL_JOBS, rightsOf } from '../model/spaces.js';
 import { faultsOf } from '../model/tables.js';

@@ -20,7 +20,7 @@ export const tabs = new Set<() => void>();
 
 /** The locks that this page must use. Undefined if the platform has none. */
 export const pageLocks = (): LockManager | undefined =>
-  // reason: Node 20 has no `navigator`. In simulated DOMs such as happy-dom, `locks` is null.
+  // reason: not every platform has a `navigator`. In DOMs such as happy-dom, `locks` is null.
   page.locks ?? (globalThis as Partial<typeof globalThis>).navigator?.locks ?? undefined;
 
 /**

@@ -10,16 +10,16 @@ takeRequireBack();
 const CLOSE_MS = 500;
 
 export function openSocket(url: string, protocol: string): WebSocket {
-  // An import of these modules would also load Node's `fetch`. Node 22 has this call from 22.3 on.
+  // An import of these modules would also load Node's `fetch`.
   const http = /^wss:/i.test(url)
-    ? process.getBuiltinModule?.('node:https') : process.getBuiltinModule?.('node:http');
+    ? process.getBuiltinModule('node:https') : process.getBuiltinModule('node:http');
   const options = {
     maxPayload: limits.frameBytesMax,
     perMessageDeflate: false,
     handshakeTimeout: limits.connectTimeoutMs,
     closeTimeout: CLOSE_MS,
     // Without an agent, `ws` connects directly. The global ones follow `NODE_USE_ENV_PROXY`.
-    agent: http?.globalAgent,
+    agent: http.globalAgent,
   };
   return new WebSocket(url, protocol, options);
 }

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { generateKeyBetween } from 'fractional-indexing';
 import { expect, it, onTestFinished } from 'vitest';
 import { runs } from '../../../../../test/chance.js';
@@ -93,7 +93,7 @@ it('any moves give the order of a plain list, whatever ranks the rows had', asyn
   const { move, fill, cards } = await device();
   const junk = fc.constantFrom<unknown>('a0', 'a0', 'a1', 'a10', 'Zz', '', 'ü', '!', 'b', 7, null, `a0${'V'.repeat(60)}`);
   let lists = 0;
-  fc.assert(fc.property(fc.array(junk, { minLength: 1, maxLength: 12 }), fc.array(fc.tuple(fc.nat(), fc.nat())), (ranks, moves) => {
+  await fc.assert(fc.property(fc.array(junk, { minLength: 1, maxLength: 12 }), fc.array(fc.tuple(fc.nat(), fc.nat())), (ranks, moves) => {
     const column = `list ${lists++}`;
     fill(ranks.map((rank, at) => ({ id: `${column} ${at}`, column, rank: rank as string })));
     const plain = cards(column).map(({ id }) => id);
@@ -136,8 +136,8 @@ it('in the middle of more equal ranks than one update can write, a card gets nea
   }
 });
 
-it('`firstRank` sorts like its number or date', () => {
-  fc.assert(fc.property(fc.double({ noNaN: true }), fc.double({ noNaN: true }), (a, b) => {
+it('`firstRank` sorts like its number or date', async () => {
+  await fc.assert(fc.property(fc.double({ noNaN: true }), fc.double({ noNaN: true }), (a, b) => {
     expect([isRank(firstRank(a)), firstRank(a) < firstRank(b)]).toEqual([true, a < b]);
   }));
   expect(firstRank(new Date(5))).toBe(firstRank(5));

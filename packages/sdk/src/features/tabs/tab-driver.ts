@@ -51,7 +51,7 @@ export const lockName = (sharedName: string, what: string): string =>
 
 /**
  * The locks and the channel of the browser. Undefined if the platform has no Web Locks or no
- * `BroadcastChannel`, such as old versions of Node and pages that are not secure.
+ * `BroadcastChannel`, such as a page that is not secure.
  */
 export function webTabs(): TabDriver | undefined {
   if (pageLocks() === undefined || typeof BroadcastChannel === 'undefined') return undefined;

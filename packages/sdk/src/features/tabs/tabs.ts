@@ -53,7 +53,7 @@ export function tabs(options: TabsOptions = {}): Tabs {
     host: (config) => {
       const driver = options.driver ?? webTabs();
       const { storage } = config;
-      if (driver === undefined) throw unsupported('there are no Web Locks or no BroadcastChannel here (an old Node, a page that is not secure)');
+      if (driver === undefined) throw unsupported('there are no Web Locks or no BroadcastChannel here (as on a page that is not secure)');
       if (!isShared(storage)) throw unsupported('this storage cannot be shared: use indexedDb()');
       return new TabHost(config, driver, storage);
     },

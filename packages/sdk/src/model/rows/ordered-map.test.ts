@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { runs } from '../../../../../test/chance.js';
 import { firstAtOrAfter, OrderedMap } from './ordered-map.js';
@@ -75,8 +75,8 @@ const numbersOf = ({ first, count, step }: { first: number; count: number; step:
   Array.from({ length: count }, (_, i) => first + i * step).filter((number) => number >= 0);
 
 describe('an ordered map', () => {
-  it('behaves like a sorted list after any steps, and so do all its clones', () => {
-    fc.assert(
+  it('behaves like a sorted list after any steps, and so do all its clones', async () => {
+    await fc.assert(
       fc.property(fc.array(anyStep, { maxLength: 25 }), fc.nat(300), (steps, loaded) => {
         const pairs = Array.from({ length: loaded }, (_, i): Pair => [keyOf(i * 3), -i]);
         let map = OrderedMap.load(pairs.map(([key]) => key), pairs.map(([, value]) => value));
@@ -143,8 +143,8 @@ describe('an ordered map', () => {
     expect(range(map, 'b', 'b', false)).toEqual([]);
   });
 
-  it('finds the first key at or after any text', () => {
-    fc.assert(
+  it('finds the first key at or after any text', async () => {
+    await fc.assert(
       fc.property(fc.uniqueArray(fc.string({ maxLength: 2 })), fc.string({ maxLength: 2 }), (keys, key) => {
         const sorted = keys.sort();
         const found = sorted.findIndex((there) => there >= key);

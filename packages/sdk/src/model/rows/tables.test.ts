@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { runs } from '../../../../../test/chance.js';
 import { defineApp, table } from '../index.js';
@@ -77,8 +77,8 @@ function contents(tables: Tables): unknown {
 }
 
 describe('tables', () => {
-  it('behave like a sorted list after any puts and deletes, and their clones stay as they were', () => {
-    fc.assert(
+  it('behave like a sorted list after any puts and deletes, and their clones stay as they were', async () => {
+    await fc.assert(
       fc.property(fc.array(anyStep, { maxLength: 60 }), (steps) => {
         const tables = new Tables(app);
         const naive = new NaiveTable();
@@ -110,13 +110,13 @@ describe('tables', () => {
     );
   });
 
-  it('behave like a sorted list when the same ranges are read again and again after loading', () => {
+  it('behave like a sorted list when the same ranges are read again and again after loading', async () => {
     const loaded = fc.uniqueArray(anyItem, { selector: ({ id }) => id, maxLength: 31 });
     const asked = fc.record({
       index: fc.constantFrom('bySlot', 'byRoom'), from: anyBound, to: anyBound, reverse: fc.boolean(),
     });
     const scenario = fc.tuple(loaded, fc.array(asked, { maxLength: 3 }), fc.array(anyItem, { maxLength: 20 }));
-    fc.assert(
+    await fc.assert(
       fc.property(scenario, ([items, ranges, written]) => {
         const naive = new NaiveTable();
         for (const item of items.sort((a, b) => a.id - b.id)) naive.rows.set(keyText(item.id), { ...item });
@@ -159,8 +159,8 @@ describe('tables', () => {
     expect(clone.size('item')).toBe(200);
   });
 
-  it('have the same contents whether rows are loaded at once or put one by one', () => {
-    fc.assert(
+  it('have the same contents whether rows are loaded at once or put one by one', async () => {
+    await fc.assert(
       fc.property(fc.uniqueArray(anyItem, { selector: ({ id }) => id, maxLength: 31 }), (items) => {
         const one = new Tables(app);
         for (const item of items) one.apply([{ table: 'item', key: keyText(item.id), row: { ...item } }]);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { runs } from '../../../../../test/chance.js';
 import type { ReadSet, TableTx } from '../index.js';
@@ -79,8 +79,8 @@ function meets(reads: ReadSet, id: number, row: Row | undefined): boolean {
 }
 
 describe('a transaction', () => {
-  it('sees its own writes and the rows from before it, by key and in ranges', () => {
-    fc.assert(
+  it('sees its own writes and the rows from before it, by key and in ranges', async () => {
+    await fc.assert(
       fc.property(anyItems, fc.array(anyStep, { maxLength: 12 }), (items, steps) => {
         const { tx } = begin(tablesOf(items));
         const naive = new NaiveItem(tablesOf(items));
@@ -90,8 +90,8 @@ describe('a transaction', () => {
     );
   });
 
-  it('has effects that turn the tables from before it into what it saw at its end', () => {
-    fc.assert(
+  it('has effects that turn the tables from before it into what it saw at its end', async () => {
+    await fc.assert(
       fc.property(anyItems, fc.array(anyStep, { maxLength: 12 }), (items, steps) => {
         const tables = tablesOf(items);
         const { transaction, tx } = begin(tables);
@@ -106,10 +106,10 @@ describe('a transaction', () => {
     );
   });
 
-  it('gives the same results after any change of rows that it did not read', () => {
-    fc.assert(
+  it('gives the same results after any change of rows that it did not read', async () => {
+    await fc.assert(
       fc.property(
-        anyItems, fc.array(anyStep, { maxLength: 6 }), fc.array(anyItem, { maxLength: 6 }), fc.infiniteStream(fc.boolean()),
+        anyItems, fc.array(anyStep, { maxLength: 6 }), fc.array(anyItem, { maxLength: 6 }), fc.iterator(fc.boolean(), { minLength: Infinity }),
         (items, steps, changes, removes) => {
           const tables = tablesOf(items);
           const first = begin(tables);

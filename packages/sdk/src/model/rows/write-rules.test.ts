@@ -1,5 +1,5 @@
 /** Draws schemas, stored rows and writes, and compares each result with a model of the rules. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { runs } from '../../../../../test/chance.js';
@@ -82,9 +82,9 @@ function written(drawn: Case): Row | string {
   }
 }
 
-test('a write stores the row that the rules allow, or is rejected', () => {
+test('a write stores the row that the rules allow, or is rejected', async () => {
   const results = new Set<string>();
-  fc.assert(fc.property(cases, (drawn) => {
+  await fc.assert(fc.property(cases, (drawn) => {
     const actual = written(drawn);
     results.add(typeof actual === 'string' ? actual : drawn.how);
     expect(actual).toEqual(model(drawn));

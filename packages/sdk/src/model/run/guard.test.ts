@@ -1,4 +1,3 @@
-import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { z } from 'zod';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -76,8 +75,6 @@ describe('the guard', () => {
   });
 
   it('reports the clock, the zone and the locale of Temporal, but not its arithmetic', () => {
-    // Older versions of Node have Temporal only behind this flag.
-    if (!('Temporal' in globalThis)) setFlagsFromString('--harmony-temporal');
     vi.stubGlobal('Temporal', runInNewContext('Temporal'));
     const { Now, PlainDate } = Reflect.get(globalThis, 'Temporal') as {
       Now: Record<string, () => unknown>;

@@ -1,5 +1,5 @@
 import { deepStrictEqual } from 'node:assert';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { runs } from '../../../../../test/chance.js';
 import { copiedUnits, copyValue } from './copy.js';
@@ -21,8 +21,8 @@ const anyValue = fc.letrec((tie) => ({
 })).value;
 
 describe('copyValue', () => {
-  it('returns an equal value that shares nothing with the original', () => {
-    fc.assert(
+  it('returns an equal value that shares nothing with the original', async () => {
+    await fc.assert(
       fc.property(anyValue, (value) => {
         const copy = copyValue(value);
         expect(copy).toEqual(value);
@@ -125,8 +125,8 @@ describe('copyValue', () => {
 });
 
 describe('sameValue', () => {
-  it('finds differences at any depth', () => {
-    fc.assert(
+  it('finds differences at any depth', async () => {
+    await fc.assert(
       fc.property(anyValue, anyValue, (a, b) => {
         expect(sameValue(a, b)).toBe(sameValue(b, a));
         const wrapped = [{ deep: new Map([['x', a]]) }, { deep: new Map([['x', b]]) }];

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { runs } from '../../../../../test/chance.js';
 import { indexKey, keyText, keyValue, prefixText, afterPrefix } from './key.js';
@@ -59,8 +59,8 @@ const compareBytes = (a: string, b: string): number =>
   sign(Buffer.compare(Buffer.from(a, 'utf8'), Buffer.from(b, 'utf8')));
 
 describe('key text', () => {
-  it('sorts like the keys, by code units and by UTF-8 bytes', () => {
-    fc.assert(
+  it('sorts like the keys, by code units and by UTF-8 bytes', async () => {
+    await fc.assert(
       fc.property(anyKey, anyKey, (a, b) => {
         const expected = sign(compareKeys(a, b));
         expect(compareTexts(keyText(a), keyText(b))).toBe(expected);
@@ -70,10 +70,10 @@ describe('key text', () => {
     );
   });
 
-  it('sorts keys of one type like the keys', () => {
+  it('sorts keys of one type like the keys', async () => {
     for (const some of [anyString, anyNumber, anyBigint, anyDate]) {
       const pair: fc.Arbitrary<[Key, Key]> = fc.tuple(some, some);
-      fc.assert(
+      await fc.assert(
         fc.property(pair, ([a, b]) => {
           expect(compareTexts(keyText(a), keyText(b))).toBe(sign(compareKeys(a, b)));
           expect(compareBytes(keyText(a), keyText(b))).toBe(sign(compareKeys(a, b)));
@@ -83,8 +83,8 @@ describe('key text', () => {
     }
   });
 
-  it('can be turned back into the key, with -0 as 0', () => {
-    fc.assert(
+  it('can be turned back into the key, with -0 as 0', async () => {
+    await fc.assert(
       fc.property(anyKey, (key) => {
         expect(keyValue(keyText(key))).toStrictEqual(key === 0 ? 0 : key);
       }),
@@ -92,8 +92,8 @@ describe('key text', () => {
     );
   });
 
-  it('is well-formed and free of U+0000 for any key', () => {
-    fc.assert(
+  it('is well-formed and free of U+0000 for any key', async () => {
+    await fc.assert(
       fc.property(anyKey, (key) => {
         const text = keyText(key);
         expect(text).not.toContain('\u0000');
@@ -137,12 +137,12 @@ describe('key text', () => {
     }
   });
 
-  it('that stands for no key is refused, and every other text gives a valid key', () => {
+  it('that stands for no key is refused, and every other text gives a valid key', async () => {
     const texts = ['', '\u0001', '\u0001x', '\ud7ff', '\ud7ff!', '\u0005~', '\u00060', '\u0007z', '\u0000'];
     for (const text of texts) {
       expect(() => keyValue(text)).toThrow(expect.objectContaining({ code: 'bad-key' }));
     }
-    fc.assert(
+    await fc.assert(
       fc.property(anyString, (text) => {
         let key: Key;
         try {
@@ -164,12 +164,12 @@ describe('index key', () => {
   const placeOf = (values: readonly unknown[], key: string): string =>
     indexKey(Object.keys(values), { ...values }, key);
 
-  it('sorts by its parts, one after the other', () => {
+  it('sorts by its parts, one after the other', async () => {
     const pair = fc.integer({ min: 1, max: 3 }).chain((length) => {
       const parts = fc.array(anyKey, { minLength: length, maxLength: length });
       return fc.tuple(parts, anyKey, parts, anyKey);
     });
-    fc.assert(
+    await fc.assert(
       fc.property(pair, ([a, keyOfA, b, keyOfB]) => {
         const left = [...a, keyOfA];
         const right = [...b, keyOfB];
@@ -182,8 +182,8 @@ describe('index key', () => {
     );
   });
 
-  it('lies in the range of a prefix exactly if it begins with its parts', () => {
-    fc.assert(
+  it('lies in the range of a prefix exactly if it begins with its parts', async () => {
+    await fc.assert(
       fc.property(anyParts, anyKey, anyParts, (parts, key, prefix) => {
         const place = placeOf(parts, keyText(key));
         const from = prefixText(prefix);

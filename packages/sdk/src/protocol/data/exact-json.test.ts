@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { encodeRow } from '../index.js';
 import { decodeStoredRows } from '../wire/stored-rows.js';
@@ -9,8 +9,8 @@ test('a key with an escape is not replaced by one that was parsed before', () =>
   expect(rows.flatMap((text) => decodeStoredRows(`[${text}]`)).map((row) => encodeRow(row))).toEqual(rows);
 });
 
-test('any value survives beside such a key, however it is indented', () => {
-  fc.assert(fc.property(fc.jsonValue(), fc.string(), fc.nat(2), (value, key, indent) => {
+test('any value survives beside such a key, however it is indented', async () => {
+  await fc.assert(fc.property(fc.jsonValue(), fc.string(), fc.nat(2), (value, key, indent) => {
     const text = JSON.stringify({ [`\\${key}`]: value, '~0': 1, ['__proto__']: [{}] }, undefined, indent);
     expect(JSON.stringify(exactJson(text), undefined, indent)).toBe(text);
   }));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { runs } from '../../../../../test/chance.js';
 import { readBundle, readBundleHeader, writeBundle } from './bundle.js';
@@ -130,9 +130,9 @@ describe('a bundle', () => {
     expect(code(() => writeBundle(SPACE, from))).toBe('bundle-unavailable');
   });
 
-  it('is checked completely before the reader gets anything, so any damage is noticed', () => {
+  it('is checked completely before the reader gets anything, so any damage is noticed', async () => {
     const text = writeBundle(SPACE, source(4, 2));
-    fc.assert(fc.property(
+    await fc.assert(fc.property(
       fc.nat(text.length - 1), fc.string({ minLength: 0, maxLength: 3 }), fc.nat(5),
       (at, insert, cut) => {
         const damaged = text.slice(0, at) + insert + text.slice(at + cut);

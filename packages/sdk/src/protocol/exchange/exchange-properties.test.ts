@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { runs } from '../../../../../test/chance.js';
 import { PAGE_BOUNDS } from '../wire/page.js';
@@ -106,8 +106,8 @@ class World {
 }
 
 describe('the exchange of updates and commits', () => {
-  it('gives all sides the same data in any network shape, as soon as the disturbances end', () => {
-    fc.assert(fc.property(
+  it('gives all sides the same data in any network shape, as soon as the disturbances end', async () => {
+    await fc.assert(fc.property(
       fc.integer(), fc.constantFrom('star', 'chain', 'mesh'), fc.integer({ min: 2, max: 4 }),
       fc.record({
         loss: fc.constantFrom(0, 0.1, 0.4), copies: fc.constantFrom(0, 0.1, 0.3),
@@ -126,8 +126,8 @@ describe('the exchange of updates and commits', () => {
     });
   });
 
-  it('needs no repeated messages on links that keep frames in order', () => {
-    fc.assert(fc.property(fc.integer(), fc.constantFrom('star', 'chain'), (seed, shape) => {
+  it('needs no repeated messages on links that keep frames in order', async () => {
+    await fc.assert(fc.property(fc.integer(), fc.constantFrom('star', 'chain'), (seed, shape) => {
       const world = new World(seed, shape, 3);
       for (let i = 0; i < 40; i++) world.step(CALM);
       for (let round = 0; round < 10; round++) {
@@ -138,8 +138,8 @@ describe('the exchange of updates and commits', () => {
     }), { numRuns: runs(100) });
   });
 
-  it('ends: two sides with the same data send nothing more, not even when lost messages would be repeated', () => {
-    fc.assert(fc.property(fc.integer(), (seed) => {
+  it('ends: two sides with the same data send nothing more, not even when lost messages would be repeated', async () => {
+    await fc.assert(fc.property(fc.integer(), (seed) => {
       const world = new World(seed, 'mesh', 3);
       for (let i = 0; i < 30; i++) world.step(CALM);
       world.settle();

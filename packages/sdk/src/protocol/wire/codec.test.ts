@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SuperJSON } from 'superjson';
 import { describe, expect, it } from 'vitest';
 import { runs } from '../../../../../test/chance.js';
@@ -197,12 +197,12 @@ describe('updates and entries as text', () => {
     expect(decodeUpdate(encodeUpdate(update))).toEqual(update);
   });
 
-  it('any value that can be sent is the same after encoding and decoding', () => {
+  it('any value that can be sent is the same after encoding and decoding', async () => {
     const travels = fc.anything({
       withBigInt: true, withDate: true, withMap: true, withSet: true, maxDepth: 4,
       withNullPrototype: false, withTypedArray: false, withSparseArray: false,
     }).filter((value) => complaint(() => valueForm(value)) === 'no complaint');
-    fc.assert(fc.property(travels, (args) => {
+    await fc.assert(fc.property(travels, (args) => {
       const update = { ...plainUpdate, args };
       const text = encodeUpdate(update);
       expect(decodeUpdate(text)).toEqual(update);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { runs } from '../../../../../test/chance.js';
 import {
@@ -72,8 +72,8 @@ describe('a commit that is read from its text', () => {
     expect(plainly(appliedEntry(made))).toEqual(expected(text));
   });
 
-  it('has the same parts as after ordinary decoding, for any rows and keys', () => {
-    fc.assert(fc.property(
+  it('has the same parts as after ordinary decoding, for any rows and keys', async () => {
+    await fc.assert(fc.property(
       fc.array(fc.tuple(keyArbitrary, fc.option(rowArbitrary)), { maxLength: 4 }),
       fc.option(fc.string({ maxLength: 40 })), fc.anything().filter(travels),
       (rows, user, args) => {
@@ -189,8 +189,8 @@ describe('a stored commit', () => {
     row: fc.dictionary(fc.constantFrom('a', 'effects', 'madeAt', 'detail'), tie('value')),
   })).row as fc.Arbitrary<Row>;
 
-  it('is the same as a decoded one, whatever fields its rows and its rejection have', () => {
-    fc.assert(fc.property(fc.array(tricky, { maxLength: 3 }), fc.option(tricky), (rows, detail) => {
+  it('is the same as a decoded one, whatever fields its rows and its rejection have', async () => {
+    await fc.assert(fc.property(fc.array(tricky, { maxLength: 3 }), fc.option(tricky), (rows, detail) => {
       const text = encodeEntry({
         ...entry, effects: rows.map((row, at) => ({ table: 't', key: `k${at}`, row })),
         ...(detail !== null && { outcome: { kind: 'rejected', code: 'no', detail } }),

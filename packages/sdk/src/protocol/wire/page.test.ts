@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { runs } from '../../../../../test/chance.js';
 import {
@@ -43,8 +43,8 @@ describe('pages', () => {
       .toEqual(['s:000000', 's:000001', 's:000001x', 's:000002', 's:000003']);
   });
 
-  it('depend on nothing but their rows', () => {
-    fc.assert(fc.property(fc.array(fc.string()), (keys) => {
+  it('depend on nothing but their rows', async () => {
+    await fc.assert(fc.property(fc.array(fc.string()), (keys) => {
       const rows = [...new Set(keys)].sort().map((key): PageRow => [key, { key }]);
       const bounds =
         { pageCharsMin: 20, pageCharsTarget: 60, pageCharsMax: 100, rowsPerPageMax: 5 };
@@ -66,7 +66,7 @@ describe('pages', () => {
     expect(checksum('ab')).not.toBe(checksum('ba'));
   });
 
-  it('have the same text, and so the same hash, after they were read', () => {
+  it('have the same text, and so the same hash, after they were read', async () => {
     const shared = { when: new Date(3) };
     const field = fc.anything({
       withBigInt: true, withDate: true, withMap: true, withSet: true, maxDepth: 3,
@@ -82,7 +82,7 @@ describe('pages', () => {
     const fields = fc.oneof(field, fc.constantFrom(-0, NaN, '\ud800', undefined, [shared, shared]));
     const row = fc.dictionary(fc.oneof(fc.string(), fc.constantFrom('1', '02', 'a.b', '')), fields)
       .filter((keys) => !Object.keys(keys).some((key) => isForbiddenKey(key)));
-    fc.assert(fc.property(fc.array(row), (all) => {
+    await fc.assert(fc.property(fc.array(row), (all) => {
       const text = encodeRows(all.map((one, i): PageRow => [`k${i}`, one]));
       expect(encodeRows(decodeRows(text))).toBe(text);
     }), { numRuns: runs(200) });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { decodeRows, encodeRows } from './record-codec.js';
 import { decodeStoredRows } from './stored-rows.js';
@@ -12,8 +12,8 @@ const value = fc.oneof(
 );
 const rows = fc.array(fc.tuple(fc.constantFrom('k', 'l'), fc.dictionary(name, value, { maxKeys: 3, noNullPrototype: true })));
 
-test('stored rows are read like the rows of a message, whatever their types and the names of their fields', () => {
-  fc.assert(fc.property(rows, (all) => {
+test('stored rows are read like the rows of a message, whatever their types and the names of their fields', async () => {
+  await fc.assert(fc.property(rows, (all) => {
     const json = encodeRows(all);
     expect(decodeStoredRows(json)).toStrictEqual(decodeRows(json));
   }), { numRuns: 300 });

@@ -3,7 +3,7 @@
  * damage. The committed rows are stored in pages. New commits are stored beside them as entries.
  */
 import { isDeepStrictEqual } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { runs } from '../../../../../test/chance.js';
 import { defineApp, Tables } from '../../model/index.js';
@@ -393,18 +393,18 @@ function play(steps: readonly Step[]): Rig {
 }
 
 describe('a space on disk', () => {
-  test('is read back as it was written, also after a crash or after its pages were rewritten', () => {
-    fc.assert(fc.property(history, (steps) => {
+  test('is read back as it was written, also after a crash or after its pages were rewritten', async () => {
+    await fc.assert(fc.property(history, (steps) => {
       play(steps);
     }), { numRuns: runs(200) });
   });
 
-  test('loses no waiting updates and no conflicts if one of its pages of committed rows is damaged', () => {
+  test('loses no waiting updates and no conflicts if one of its pages of committed rows is damaged', async () => {
     const damage = fc.constantFrom<(text: string) => string>(
       (text) => text.slice(0, -1), () => '', (text) => text.replace(/.$/, '?'), (text) => `x${text}`,
       (text) => text.replace('k0', 'k1'), (text) => text.split('\n')[0] ?? '', (text) => text.replace(/\d/, '_'),
     );
-    fc.assert(fc.property(history, fc.nat(), damage, (steps, n, how) => {
+    await fc.assert(fc.property(history, fc.nat(), damage, (steps, n, how) => {
       const rig = play(steps);
       rig.commit(rig.model.replica, [{ table: 'a', key: 'k000', row: { n: 1 } }]);
       rig.replaceBase('h3', 3, [{ table: 'a', key: 'k001', row: { n: 1 } }]);

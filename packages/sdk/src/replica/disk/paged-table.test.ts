@@ -1,6 +1,6 @@
 /** A large table is read from sorted pages. An app must not be able to tell it from a small one. */
 import { deepStrictEqual } from 'node:assert';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test, vi } from 'vitest';
 import { runs } from '../../../../../test/chance.js';
 import { ALL, defineApp, each, keyText, table, Tables, words, type ReadTx } from '../../model/index.js';
@@ -54,10 +54,10 @@ describe('a paged table', () => {
     innerScans: fc.constantFrom(0, 0, 0, 20, 150), slices: fc.nat(4), copy: fc.nat(3), writes: fc.array(write, { maxLength: 3 }),
   });
 
-  test('gives the same rows, lookups and counts as an ordinary one through writes, clones, nested scans and half-built indexes', () => {
+  test('gives the same rows, lookups and counts as an ordinary one through writes, clones, nested scans and half-built indexes', async () => {
     const pairs = fc.uniqueArray(fc.tuple(key, row), { selector: ([one]) => one, minLength: 1, maxLength: 30, size: 'max' });
     const steps = fc.array(step, { maxLength: 20, size: 'max' });
-    fc.assert(fc.property(pairs, fc.integer({ min: 1, max: 6 }), fc.array(write), steps, (list, perPage, over, all) => {
+    await fc.assert(fc.property(pairs, fc.integer({ min: 1, max: 6 }), fc.array(write), steps, (list, perPage, over, all) => {
       const first = bothOf(list, perPage, new Map(over), true);
       const copies = [first, first];
       for (const { index, from, to, lookup, hidden, reverse, innerScans, slices, copy, writes } of all) {
@@ -190,10 +190,10 @@ describe('a space that has received a large table', () => {
     (tx) => tx.item.index('byShelf').get('a').limit(4).all().map(({ rank }) => tx.item.index('byRank').get(rank).count()),
   ];
 
-  test('runs the same live queries again, and shows the same, as with an ordinary table', () => {
+  test('runs the same live queries again, and shows the same, as with an ordinary table', async () => {
     const items = fc.uniqueArray(item, { selector: (one) => one.id, minLength: 24, maxLength: 36 });
     const step = fc.tuple(fc.constantFrom('commit', 'commit', 'deletion', 'build', 'put', 'remove', 'move', 'demote'), item);
-    fc.assert(fc.property(items, fc.array(step, { maxLength: 30, size: 'max' }), (list, steps) => {
+    await fc.assert(fc.property(items, fc.array(step, { maxLength: 30, size: 'max' }), (list, steps) => {
       const [paged, ordinary] = [2, Infinity].map((perPage) => {
         const one = new OneSpace(shelfApp);
         const { space } = one;

@@ -2,7 +2,7 @@
  * Committed rows are stored in pages, and a page stays text until its rows are needed. An app must
  * not notice that.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { runs } from '../../../../../test/chance.js';
 import { defineApp, keyText, table, Tables } from '../../model/index.js';
@@ -31,8 +31,8 @@ const sorted = (list: readonly PageRow[]): PageRow[] =>
   list.map(([key, row]): PageRow => [key, { ...row }]).sort(([a], [b]) => (a < b ? -1 : 1));
 
 describe('a page of rows that is still kept as text', () => {
-  test('returns its rows, whatever they contain, and the rows that replaced them', () => {
-    fc.assert(fc.property(pairs, pairs, fc.array(fc.nat(19)), (under, over, gone) => {
+  test('returns its rows, whatever they contain, and the rows that replaced them', async () => {
+    await fc.assert(fc.property(pairs, pairs, fc.array(fc.nat(19)), (under, over, gone) => {
       const deleted = gone.flatMap((at) => under[at]?.[0] ?? []);
       const laid = new Map<string, Row | null>([...over, ...deleted.map((key) => [key, null] as const)]);
       const page = new TextPage('', rowLines(sorted(under)), laid);
@@ -91,8 +91,8 @@ describe('a table with pages that are still kept as text', () => {
     write: fc.option(fc.tuple(keys, fc.option(rows))),
   });
 
-  test('returns the same rows as any other table, in any order of reads and writes, also after it was cloned', () => {
-    fc.assert(fc.property(fc.oneof(pairs, alikeRows), fc.array(step, { maxLength: 6 }), (list, steps) => {
+  test('returns the same rows as any other table, in any order of reads and writes, also after it was cloned', async () => {
+    await fc.assert(fc.property(fc.oneof(pairs, alikeRows), fc.array(step, { maxLength: 6 }), (list, steps) => {
       const both = [asleep(sorted(list)), awake(sorted(list))] as const;
       const clones = [both[0].clone(), both[1].clone()] as const;
       for (const { index, from, to, reverse, ofClone, write } of steps) {

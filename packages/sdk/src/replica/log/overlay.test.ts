@@ -3,7 +3,7 @@
  * overlay. These tests compare index scans in the overlay with a simple solution that filters and
  * sorts all rows.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { runs } from '../../../../../test/chance.js';
 import { ALL, keyText, placeOf, prefixText, Tables } from '../../model/index.js';
@@ -46,9 +46,9 @@ const scan = fc.record({
   isWhole: fc.integer({ min: 0, max: 20 }).map((n) => n === 20),
 });
 
-test('an update in the middle of the log finds only rows that earlier updates have written, and committed rows', () => {
+test('an update in the middle of the log finds only rows that earlier updates have written, and committed rows', async () => {
   const step = fc.oneof(write, drag, scan, scan);
-  fc.assert(fc.property(fc.array(step, { size: 'max', maxLength: 80 }), (steps) => {
+  await fc.assert(fc.property(fc.array(step, { size: 'max', maxLength: 80 }), (steps) => {
     const log = entries(ENTRIES);
     const base = new Tables(app);
     const overlay = new Overlay(app, () => base);

@@ -1,5 +1,5 @@
 /** Compares our hash table of rows with a `Map`. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { RowTable } from './row-table.js';
 import { TentativeRow } from './version.js';
@@ -7,9 +7,9 @@ import { TentativeRow } from './version.js';
 const KEYS = 300;
 const row = (key: string): TentativeRow => new TentativeRow(key, undefined, null);
 
-test('the hash table finds rows until they are deleted, and lists them in the order of insertion', () => {
+test('the hash table finds rows until they are deleted, and lists them in the order of insertion', async () => {
   const key = fc.oneof(fc.nat(KEYS).map((n) => `row-${n}`), fc.string({ maxLength: 3 }));
-  fc.assert(fc.property(fc.array(fc.tuple(key, fc.nat(2)), { maxLength: 2_000 }), (steps) => {
+  await fc.assert(fc.property(fc.array(fc.tuple(key, fc.nat(2)), { maxLength: 2_000 }), (steps) => {
     const table = new RowTable();
     const rows = new Map<string, TentativeRow>();
     for (const [name, kind] of steps) {

@@ -1,7 +1,7 @@
 /**
  * Compares the sorted list inside an index with a simple solution that sorts a set at every scan.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { runs } from '../../../../../test/chance.js';
 import { SortedPlaces } from './sorted-places.js';
@@ -24,9 +24,9 @@ function scanned(
   return found;
 }
 
-test('reading a range of the sorted list returns each valid item once, in order or in reverse', () => {
+test('reading a range of the sorted list returns each valid item once, in order or in reverse', async () => {
   const batch = fc.tuple(fc.nat(PLACES), fc.integer({ min: 1, max: 900 }), fc.nat(3), fc.nat(PLACES));
-  fc.assert(fc.property(fc.array(batch, { maxLength: 25 }), (batches) => {
+  await fc.assert(fc.property(fc.array(batch, { maxLength: 25 }), (batches) => {
     const items = new Map<string, Item>();
     const sorted = new SortedPlaces<Item>();
     for (const [start, count, kind, probe] of batches) {

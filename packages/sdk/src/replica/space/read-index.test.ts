@@ -1,5 +1,5 @@
 /** Live queries run again for exactly the changes that affect them, and are found quickly. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { NO_READS, type ReadSet, type ReadTx } from '../../model/index.js';
 import { committed, OneSpace, putBy } from '../testing/one-space.js';
@@ -66,9 +66,9 @@ const steps = fc.oneof(
   fc.record({ kind: fc.constant('close' as const), at: fc.nat() }),
 );
 
-test('a live query runs again exactly if a row that it has read is another one', () => {
+test('a live query runs again exactly if a row that it has read is another one', async () => {
   const views = fc.constantFrom<View>('tentative', 'tentative', 'committed');
-  fc.assert(fc.property(
+  await fc.assert(fc.property(
     fc.array(fc.tuple(queries, views), { minLength: 5, maxLength: 15 }), fc.array(steps, { minLength: 20, maxLength: 40 }),
     (shown, taken) => {
       const one = new OneSpace(shelfApp);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { encodeCall } from '@oxbow/sdk/internal';
 import {
@@ -335,9 +335,9 @@ describe('the router of a node', () => {
   });
 });
 
-it('divides the acknowledged chars among the groups that have sent them', () => {
+it('divides the acknowledged chars among the groups that have sent them', async () => {
   const frame = fc.record({ group: fc.nat(3), chars: fc.integer({ min: 1, max: 1_000 }) });
-  fc.assert(fc.property(fc.array(frame, { minLength: 1 }), fc.array(fc.nat(100)), (frames, acks) => {
+  await fc.assert(fc.property(fc.array(frame, { minLength: 1 }), fc.array(fc.nat(100)), (frames, acks) => {
     const flow = new ForwardedFlow();
     const groups = [0, 1, 2, 3].map((id) => ({ id, given: 0, taken: 0, acked: 0 }));
     for (const { group, chars } of frames) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { runs } from '../../../../../test/chance.js';
 import { MOVES_AT_ONCE } from './placer.js';
@@ -127,9 +127,9 @@ describe('the placer', () => {
     steps: fc.nat(30),
   });
 
-  it('ends with fair shares and all copies after any changes, and under any leaders of group 0', () => {
+  it('ends with fair shares and all copies after any changes, and under any leaders of group 0', async () => {
     const seeds = fc.integer({ min: 1, max: 1e9 });
-    fc.assert(fc.property(fc.array(event, { maxLength: 12 }), seeds, fc.boolean(), (events, seed, isOld) => {
+    await fc.assert(fc.property(fc.array(event, { maxLength: 12 }), seeds, fc.boolean(), (events, seed, isOld) => {
       const world = new MovingGroups(named(4), 32, { seed, isOld });
       let needed = 0;
       for (const [i, { kind, at, steps }] of events.entries()) {

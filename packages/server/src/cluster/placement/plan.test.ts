@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { runs } from '../../../../../test/chance.js';
 import {
@@ -97,11 +97,11 @@ describe('a plan', () => {
     expectSound(planGroups({ ...OPTIONS, nodes: others, last: groups }), others);
   });
 
-  it('follows its rules through any series of changes of nodes with labels', () => {
+  it('follows its rules through any series of changes of nodes with labels', async () => {
     const change = fc.record({
       joins: fc.boolean(), at: fc.nat(20), machine: fc.nat(5), zone: fc.option(fc.nat(2), { nil: undefined }),
     });
-    fc.assert(fc.property(fc.array(change, { minLength: 1, maxLength: 12 }), (changes) => {
+    await fc.assert(fc.property(fc.array(change, { minLength: 1, maxLength: 12 }), (changes) => {
       let nodes = named(3);
       let last = planGroups({ ...OPTIONS, nodes });
       for (const [i, { joins, at, machine, zone }] of changes.entries()) {

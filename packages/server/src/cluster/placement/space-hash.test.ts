@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { SpaceId } from '@oxbow/sdk/protocol';
 import { hashOf, partitionOf } from './space-hash.js';
@@ -19,8 +19,8 @@ it('never changes the partition of a space, because the data is stored there', (
     .toEqual([180, 121, 194, 195, 31]);
 });
 
-it('hashes the UTF-8 bytes of a name', () => {
-  fc.assert(fc.property(fc.string({ unit: 'binary' }), (text) => {
+it('hashes the UTF-8 bytes of a name', async () => {
+  await fc.assert(fc.property(fc.string({ unit: 'binary' }), (text) => {
     const latin = Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte));
     if (latin.every((one) => one < '\x80')) expect(hashOf(latin.join(''))).toBe(hashOf(text));
     expect(hashOf(text)).toBe(hashOf(new TextDecoder().decode(new TextEncoder().encode(text))));

@@ -25,7 +25,7 @@ const passedOn = ({ headers }: IncomingMessage): IncomingMessage['headers'] =>
 
 export class SiblingRelay {
   readonly #siblings: Siblings;
-  readonly #agent = new Agent({ keepAlive: true, noDelay: true });
+  readonly #agent = new Agent({ keepAlive: true });
   readonly #server =
     createServer({ requestTimeout: 0, keepAliveTimeout: socketLimits.keepAliveMs });
 

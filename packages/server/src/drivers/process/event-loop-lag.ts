@@ -3,7 +3,7 @@
  * own measurement wakes the process a hundred times a second, which is most of what an idle server
  * would do. It can be told to look less often, but then it reports the longer interval as delay.
  */
-import { monitorEventLoopDelay, type IntervalHistogram } from 'node:perf_hooks';
+import { monitorEventLoopDelay, type Histogram } from 'node:perf_hooks';
 import { Gauge, type Registry } from 'prom-client';
 
 const SAMPLE_MS = 100;
@@ -12,7 +12,7 @@ export const UNUSED_SAMPLE_MS = 3_600_000;
 
 const lateMs = (intervalNs: number): number => Math.max(0, intervalNs / 1e6 - SAMPLE_MS);
 
-const FIGURES: Readonly<Record<string, (intervals: IntervalHistogram) => number>> = {
+const FIGURES: Readonly<Record<string, (intervals: Histogram) => number>> = {
   min: ({ min }) => lateMs(min),
   max: ({ max }) => lateMs(max),
   mean: ({ mean }) => lateMs(mean),

@@ -9,18 +9,15 @@ import type { ThreadTime } from './thread-time.js';
 /** Starting and stopping take some of the time, so a call never gets quite all of it. */
 const USED_SHARE = 0.8;
 const FACTOR_MAX = 64;
-/** If nobody can tell which thread took the time, an endless loop gets the longer runs, too. */
-const FACTOR_IN_DOUBT = 4;
 
 export function withFairLimit<R extends Ran<unknown> | undefined>(
-  limitMs: number, time: Pick<ThreadTime, 'usedMs' | 'includesOthers'>,
+  limitMs: number, time: Pick<ThreadTime, 'usedMs'>,
   attempt: (allowedMs: number) => R,
 ): R {
   for (let factor = 1; ; factor *= 2) {
     const beforeMs = time.usedMs();
     const ran = attempt(limitMs * factor);
     if (ran?.kind !== 'stopped' || ran.why !== 'time' || factor >= FACTOR_MAX) return ran;
-    const isUsedUp = time.usedMs() - beforeMs >= limitMs * USED_SHARE;
-    if (isUsedUp && (factor >= FACTOR_IN_DOUBT || !time.includesOthers())) return ran;
+    if (time.usedMs() - beforeMs >= limitMs * USED_SHARE) return ran;
   }
 }

@@ -6,12 +6,7 @@
  */
 import { setFlagsFromString } from 'node:v8';
 
-/** Older versions, such as the one in Node 20, print an error because they don't know the flag. */
-const FIRST_UNROLLING_V8 = 12;
-
 /** Applies to all code that the process optimizes from now on. */
 export function keepLoopsStoppable(): void {
-  if (Number.parseInt(process.versions.v8, 10) >= FIRST_UNROLLING_V8) {
-    setFlagsFromString('--no-turboshaft-loop-unrolling');
-  }
+  setFlagsFromString('--no-turboshaft-loop-unrolling');
 }

@@ -10,12 +10,6 @@ export const MS_PER_TICK = 10;
 /** Finds the state, the user time and the system time after the name in a `stat` file of /proc. */
 export const STAT_FIELDS = /\) (\S) (?:\S+ ){10}(\d+) (\d+) [^)]*$/;
 
-/** How long this thread sleeps to see whether others are at work. */
-const NAP_MS = 40;
-
-/** Node has this since version 22.19. */
-const { threadCpuUsage }: { threadCpuUsage?: () => NodeJS.CpuUsage } = Object(process);
-
 export class ThreadTime {
   /** The open `stat` file of the thread that has made this object. Undefined: there is none. */
   readonly statFile = openStatFile();
@@ -29,18 +23,9 @@ export class ThreadTime {
     return this.#last.usedMs;
   }
 
-  /** True if `usedMs` is the time of the whole process, and other threads are adding to it. */
-  includesOthers(): boolean {
-    if (this.statFile !== undefined || threadCpuUsage !== undefined) return false;
-    const beforeMs = this.#measure();
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, NAP_MS);
-    return this.#measure() - beforeMs > NAP_MS / 10;
-  }
-
-  /** Falls back to the time of the process on systems that cannot tell that of a thread. */
   #measure(): number {
     if (this.statFile === undefined) {
-      const { user, system } = threadCpuUsage?.() ?? process.cpuUsage();
+      const { user, system } = process.threadCpuUsage();
       return (user + system) / 1_000;
     }
     const length = readSync(this.statFile, this.#buffer, 0, this.#buffer.length, 0);

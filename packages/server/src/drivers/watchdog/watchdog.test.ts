@@ -7,7 +7,6 @@ import { text } from 'node:stream/consumers';
 import { build } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import WebSocket from 'ws';
-import { findNode24 } from '../../../../../scripts/node-24.mjs';
 import { isAtLength } from '../../../../../test/chance.js';
 
 const scratch = join(import.meta.dirname, '../../../../../.tmp');
@@ -22,8 +21,8 @@ beforeAll(async () => {
 });
 afterAll(() => rmSync(folder, { recursive: true }));
 
-function start(before: string, after: string, data = mkdtempSync(join(folder, 'data-')), node = process.execPath) {
-  const child = spawn(node, ['--input-type=module', '-e', `
+function start(before: string, after: string, data = mkdtempSync(join(folder, 'data-'))) {
+  const child = spawn(process.execPath, ['--input-type=module', '-e', `
     import { watchAppCalls, pulseCounter, watchdog } from ${JSON.stringify(join(folder, 'watchdog.mjs'))};
     let logger = { log: (level, event) => { if (event !== 'app-code-slow') console.log(event); } };
     let isAlone = false;
@@ -57,7 +56,7 @@ describe.each([['its signal', ''], ['timers, beside a listener for SIGINT', "pro
 
   test('an optimized loop that makes arrays of a fixed length is stopped', async () => {
     const code = 'run(() => { for (const kept = []; ;) kept[0] = new Array(100).fill(1); }, 500);';
-    const { ended } = start(before, code, undefined, findNode24());
+    const { ended } = start(before, code);
     expect(await ended).toEqual({ lines: ['time'], err: '', end: 0 });
   });
 
@@ -123,7 +122,7 @@ describe.each([['its signal', ''], ['timers, beside a listener for SIGINT', "pro
       let runs = 0;
       // The first run waits for a processor until it is stopped.
       run(() => { if (runs++ === 0) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0); return 'done'; }, 200);
-      process.exit();`, undefined, findNode24());
+      process.exit();`);
     expect(await ended).toMatchObject({ lines: ['time', 'done'], end: 0 });
     expect(readdirSync(data)).toEqual([]);
   });

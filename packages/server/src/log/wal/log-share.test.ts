@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { runs } from '../../../../../test/chance.js';
 import { groupOfRecord } from '../../paxos/codec/record-codec.js';
@@ -61,7 +61,7 @@ describe('a shared log', () => {
     expect(heard.map(textsOf)).toEqual([['65537 a'], ['1 a'], ['257 a']]);
   });
 
-  it('keeps the records that a group needs, whatever other groups trim', () => {
+  it('keeps the records that a group needs, whatever other groups trim', async () => {
     const group = fc.nat(3);
     const step = fc.oneof(
       { weight: 6, arbitrary: fc.record({ kind: fc.constant('append'), group, part: fc.nat(100) }) },
@@ -69,7 +69,7 @@ describe('a shared log', () => {
       { weight: 1, arbitrary: fc.record({ kind: fc.constant('restart'), group, part: fc.nat(100) }) },
     );
     let deleted = 0;
-    fc.assert(fc.property(fc.array(step, { minLength: 60, maxLength: 200 }), (steps) => {
+    await fc.assert(fc.property(fc.array(step, { minLength: 60, maxLength: 200 }), (steps) => {
       const disk = new MemorySegments();
       let { logs } = open(disk, [0, 1, 2, 3]);
       /** The records that each group needs, by index. */

@@ -1,5 +1,5 @@
 import { crc32 as zlibCrc32 } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { runs } from '../../../../../test/chance.js';
 import { crc32, useNativeCrc32 } from './crc32.js';
@@ -10,8 +10,8 @@ import type { Bytes, ChainEnd, ChainPlace } from './record.js';
 import { scanSegment } from './scan.js';
 
 describe('crc32', () => {
-  it('equals zlib\'s checksum for any bytes, and can be continued', () => {
-    fc.assert(
+  it('equals zlib\'s checksum for any bytes, and can be continued', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), fc.nat(100), (bytes, cut) => {
         expect(crc32(bytes)).toBe(zlibCrc32(bytes));
         const middle = Math.min(cut, bytes.length);
@@ -105,8 +105,8 @@ describe('scanSegment', () => {
     expect(recordBytes(9)).toBe(64);
   });
 
-  it('never throws, whatever the bytes', () => {
-    fc.assert(
+  it('never throws, whatever the bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), fc.nat(400), fc.nat(255), (junk, at, byte) => {
         scanSegment(junk, undefined);
         const { bytes } = segment(3).file;

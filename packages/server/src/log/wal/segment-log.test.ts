@@ -1,7 +1,7 @@
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import { runs } from '../../../../../test/chance.js';
@@ -378,7 +378,7 @@ describe('SegmentLog', () => {
     }
   });
 
-  it('keeps everything that was flushed through any series of crashes, in order and without gaps', () => {
+  it('keeps everything that was flushed through any series of crashes, in order and without gaps', async () => {
     const run = fc.record({
       trimmed: fc.double({ min: 0, max: 1, noNaN: true }),
       steps: fc.array(
@@ -395,9 +395,9 @@ describe('SegmentLog', () => {
        * stretches of what was not synced.
        */
       isPowerCut: fc.boolean(),
-      stretches: fc.infiniteStream(fc.integer({ min: 1, max: 20 })),
+      stretches: fc.iterator(fc.integer({ min: 1, max: 20 }), { minLength: Infinity }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(run, { minLength: 1, maxLength: 8 }), (runs) => {
         const disk = new MemorySegments();
         /** Index → text of the records that were reported as written to disk. */
@@ -461,10 +461,10 @@ function recycled(): MemorySegments {
   return disk;
 }
 
-it('after `renew`, no byte of the old records is left on disk, even if a crash interrupted an earlier attempt', () => {
+it('after `renew`, no byte of the old records is left on disk, even if a crash interrupted an earlier attempt', async () => {
   const text = (disk: MemorySegments): string =>
     [...disk.files.values()].map(({ durable }) => new TextDecoder('latin1').decode(durable)).join('');
-  fc.assert(fc.property(fc.nat(40), fc.nat(40), (before, steps) => {
+  await fc.assert(fc.property(fc.nat(40), fc.nat(40), (before, steps) => {
     const disk = new MemorySegments();
     let { log } = restart(disk);
     // Trim now and then. The log then uses files again, which still contain old texts after the new

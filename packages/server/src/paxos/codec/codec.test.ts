@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import { runs } from '../../../../../test/chance.js';
@@ -82,14 +82,14 @@ function codeOf(decode: () => unknown): string | undefined {
 }
 
 describe('records that a server writes to its log', () => {
-  it('have the same content when they are read again', () => {
-    fc.assert(fc.property(group, record, (of, written) => {
+  it('have the same content when they are read again', async () => {
+    await fc.assert(fc.property(group, record, (of, written) => {
       expect(readRecord(bytesOf(of, written))).toEqual({ group: of, record: written });
     }));
   });
 
-  it('are written only at the given position of the buffer', () => {
-    fc.assert(fc.property(record, fc.nat(20), (written, offset) => {
+  it('are written only at the given position of the buffer', async () => {
+    await fc.assert(fc.property(record, fc.nat(20), (written, offset) => {
       const size = recordSize(written);
       const target = new Uint8Array(offset + size + 20).fill(7);
       writeRecord(target, offset, 1, written);
@@ -109,16 +109,16 @@ describe('records that a server writes to its log', () => {
     expect(size).toBeLessThan(1_060);
   });
 
-  it('are refused with the error log-unreadable if the bytes are garbage', () => {
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
+  it('are refused with the error log-unreadable if the bytes are garbage', async () => {
+    await fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
       expect([undefined, 'log-unreadable']).toContain(codeOf(() => readRecord(bytes)));
     }), { numRuns: runs(2_000) });
   });
 });
 
 describe('the position at which the log continues after a copy of the tables, written as text', () => {
-  it('has the same content when it is read again', () => {
-    fc.assert(fc.property(base, (written) => {
+  it('has the same content when it is read again', async () => {
+    await fc.assert(fc.property(base, (written) => {
       expect(baseFromText(baseToText(written))).toEqual(written);
       expect(timestampIn(baseToText(written))).toBe(0);
       expect(baseFromText(baseToText(written, 1_700_000_000_000_000))).toEqual(written);
@@ -126,29 +126,29 @@ describe('the position at which the log continues after a copy of the tables, wr
     }));
   });
 
-  it('is refused with the error bad-snapshot if the text is garbage', () => {
+  it('is refused with the error bad-snapshot if the text is garbage', async () => {
     const text = fc.oneof(fc.string(), fc.uint8Array().map((bytes) => Buffer.from(bytes).toString('hex')));
-    fc.assert(fc.property(text, (garbage) => {
+    await fc.assert(fc.property(text, (garbage) => {
       expect([undefined, 'bad-snapshot']).toContain(codeOf(() => baseFromText(garbage)));
     }));
   });
 });
 
 describe('messages between the servers of a group', () => {
-  it('have the same content when they are read again', () => {
-    fc.assert(fc.property(group, message, (of, sent) => {
+  it('have the same content when they are read again', async () => {
+    await fc.assert(fc.property(group, message, (of, sent) => {
       expect(decodeMessage(encodeMessage(of, sent))).toEqual({ group: of, message: sent });
     }), { numRuns: runs(1_000) });
   });
 
-  it('are refused with the error bad-peer-message if the bytes are garbage', () => {
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
+  it('are refused with the error bad-peer-message if the bytes are garbage', async () => {
+    await fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
       expect([undefined, 'bad-peer-message']).toContain(codeOf(() => decodeMessage(bytes)));
     }), { numRuns: runs(2_000) });
   });
 
-  it('never crash the decoder if bytes were cut off, added or changed', () => {
-    fc.assert(fc.property(message, fc.nat(), fc.nat(255), (sent, place, byte) => {
+  it('never crash the decoder if bytes were cut off, added or changed', async () => {
+    await fc.assert(fc.property(message, fc.nat(), fc.nat(255), (sent, place, byte) => {
       const frame = encodeMessage(1, sent);
       const at = place % frame.length;
       expect(codeOf(() => decodeMessage(frame.subarray(0, at)))).toBe('bad-peer-message');

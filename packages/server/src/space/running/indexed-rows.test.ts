@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ALL, defineApp, keyText, table, Tables, words } from '@oxbow/sdk/model';
 import { expect, test } from 'vitest';
 import { AppCode } from './app-code.js';
@@ -12,9 +12,9 @@ const call = { what: 'report', space: 'a' as never } as const;
 const effect = fc.record({ id: fc.nat(20), text: fc.option(fc.constantFrom('a', 'b', 'a b', 'c a', '')) })
   .map(({ id, text }) => ({ table: 'note', key: keyText(id), row: text === null ? null : { id, text } }));
 
-test('an index that is built in parts, between writes, has what one that is built at once has', () => {
+test('an index that is built in parts, between writes, has what one that is built at once has', async () => {
   let parts = 0;
-  fc.assert(fc.property(fc.array(effect, { size: 'medium' }), fc.array(effect), fc.constantFrom('byText', 'byWord'), (first, later, index) => {
+  await fc.assert(fc.property(fc.array(effect, { size: 'medium' }), fc.array(effect), fc.constantFrom('byText', 'byWord'), (first, later, index) => {
     const code = new AppCode({ limitMs: 1, indexUnits: 1, elapsedMs: () => 0, stopped: () => undefined });
     const [plain, whole] = [tablesWithoutIndexes(), new Tables(app)];
     const rows = new IndexedRows(app, plain, code);

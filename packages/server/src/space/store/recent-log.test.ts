@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { encodeEntry, type CommitEntry, type ReplicaId } from '@oxbow/sdk/protocol';
 import { CacheRoom } from './cache-room.js';
@@ -11,8 +11,8 @@ const entryAt = (csn: number): CommitEntry => ({
 });
 
 describe('the newest commits of a space, which the server keeps in memory', () => {
-  it('are the same as in a plain list from which old ones are removed', () => {
-    fc.assert(
+  it('are the same as in a plain list from which old ones are removed', async () => {
+    await fc.assert(
       fc.property(
         fc.nat(8), fc.nat(20), fc.array(fc.integer({ min: 1, max: 400 }), { maxLength: 60 }),
         (stored, before, sizes) => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { encodeEntry, type CommitEntry } from '@oxbow/sdk/protocol';
 import { runs } from '../../../../../test/chance.js';
@@ -32,9 +32,9 @@ test('an ordinary commit stays text unless it is the newest', () => {
   }
 });
 
-test('no user name or argument makes another commit look ordinary', () => {
+test('no user name or argument makes another commit look ordinary', async () => {
   const texts = fc.string({ unit: fc.constantFrom('"', '\\', 'a', '}', '","outcome":{"kind":"applied"}'), maxLength: 4 });
-  fc.assert(fc.property(fc.constantFrom(...NOTABLE), texts, fc.oneof(texts, fc.date({ noInvalidDate: true })), (one, user, args) => {
+  await fc.assert(fc.property(fc.constantFrom(...NOTABLE), texts, fc.oneof(texts, fc.date({ noInvalidDate: true })), (one, user, args) => {
     const text = encodeEntry({ ...one, user, body: { ...body, ...one.body, args } });
     expect(collected(text).entries[0]).toEqual(decodeKept(text));
   }), { numRuns: runs(1_000) });

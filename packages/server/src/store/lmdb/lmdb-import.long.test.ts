@@ -13,7 +13,7 @@ import { openLmdbStore } from './state-file.js';
 const SCRIPT = fileURLToPath(new URL('../../../.tmp/kill-import/program.mjs', import.meta.url));
 const bundled = build({
   entryPoints: [fileURLToPath(new URL('./testing/kill-import.ts', import.meta.url))],
-  outfile: SCRIPT, bundle: true, platform: 'node', format: 'esm', target: 'node20',
+  outfile: SCRIPT, bundle: true, platform: 'node', format: 'esm', target: 'node26',
   conditions: ['oxbow-source'], external: ['lmdb', 'vitest', 'fast-check'],
 });
 const folder = fs.mkdtempSync(join(tmpdir(), 'oxbow-import-'));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { redrawing, type BoardBooking, type BookingStage } from './board.js';
 
@@ -32,14 +32,14 @@ it('a booking is drawn again if it is confirmed, or if the room’s colour or th
   for (const now of others) expect(redrawing(board([was]), [now]).changed).toEqual([now]);
 });
 
-it('the calculated changes turn any board into any other', () => {
+it('the calculated changes turn any board into any other', async () => {
   const some = fc.uniqueArray(
     fc.record({ id: fc.constantFrom('a', 'b', 'c', 'd'), final: fc.boolean() }),
     { selector: ({ id }) => id },
   );
   const drawn = (list: readonly { id: string; final: boolean }[]): BoardBooking[] =>
     list.map(({ id, final }) => shownBooking(id, final ? 'committed' : 'tentative'));
-  fc.assert(
+  await fc.assert(
     fc.property(some, some, (before, after) => {
       const shown = board(drawn(before));
       const { removed, changed, added } = redrawing(shown, drawn(after));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { isSpaceId } from '../../../protocol/index.js';
 import { PREFIXES_MAX, prefixesOf } from './patterns.js';
@@ -10,9 +10,9 @@ test('names share the prefix of their first part', () => {
   expect(prefixes(...Array.from({ length: 50 }, (_, n) => `page-${n}`))).toEqual(['page-']);
 });
 
-test('a few valid patterns cover any list, and exactly one fits each name', () => {
+test('a few valid patterns cover any list, and exactly one fits each name', async () => {
   const name = fc.stringMatching(/^[ab/{}]{1,6}(x{122})?$/);
-  fc.assert(fc.property(fc.array(name, { maxLength: 40 }), (names) => {
+  await fc.assert(fc.property(fc.array(name, { maxLength: 40 }), (names) => {
     const chosen = prefixes(...names);
     expect(chosen.length).toBeLessThanOrEqual(PREFIXES_MAX);
     for (const prefix of chosen) expect(isSpaceId(`${prefix}*`)).toBe(true);

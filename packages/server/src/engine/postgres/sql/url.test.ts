@@ -1,5 +1,5 @@
 import { inspect } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { OxbowError } from '@oxbow/sdk/protocol';
 import { runs } from '../../../../../../test/chance.js';
@@ -71,9 +71,9 @@ test.each([
 const piece = fc.constantFrom(...'@:/?#&=%,[] "\\+é1', '%40', 'host=', 'sslmode=', 'password=');
 const odd = fc.array(piece, { maxLength: 5 }).map((pieces) => pieces.join(''));
 
-test('any percent-encoded names and password are read back', () => {
+test('any percent-encoded names and password are read back', async () => {
   const name = odd.map((text) => `x${text}`);
-  fc.assert(fc.property(name, name, name, name, (user, password, database, schema) => {
+  await fc.assert(fc.property(name, name, name, name, (user, password, database, schema) => {
     const [u, p, d, s] = [user, password, database, schema].map(encodeURIComponent);
     const url = read(`postgres://${u}:${p}@db/${d}?schema=${s}`);
     expect({ ...url, password: url.password() }).toMatchObject({ user, password, database, schema });
@@ -81,8 +81,8 @@ test('any percent-encoded names and password are read back', () => {
   }));
 });
 
-test('no part of a password that was pasted as it is shows in an error or in the result', () => {
-  fc.assert(fc.property(odd, odd, odd, (before, between, after) => {
+test('no part of a password that was pasted as it is shows in an error or in the result', async () => {
+  await fc.assert(fc.property(odd, odd, odd, (before, between, after) => {
     let shown: string;
     try {
       shown = inspect(read(`postgres://ann:${before}s3cret${between}s3cret${after}@db/app`));
