@@ -326,8 +326,11 @@ describe.runIf(chromium !== undefined)('the shared calendar', () => {
     const card = ann.page.locator('[data-testid=booking][data-title="Late"]');
     await expect.poll(() => card.evaluate((each) => each === document.activeElement)).toBe(true);
     const board = await ann.at('board').boundingBox();
-    const box = await card.boundingBox();
-    expect((box?.y ?? Infinity) + (box?.height ?? 0)).toBeLessThanOrEqual((board?.y ?? 0) + (board?.height ?? 0));
+    // The commit replaces the card, and the old one has no box.
+    await expect.poll(async () => {
+      const box = await card.boundingBox();
+      return box === null ? Infinity : box.y + box.height;
+    }).toBeLessThanOrEqual((board?.y ?? 0) + (board?.height ?? 0));
     await ann.page.keyboard.press('Alt+ArrowUp');
     await expect.poll(async () => (await ann.sees())[0]?.start).toBe(Date.parse(`${day}T21:45`));
 
