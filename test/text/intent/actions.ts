@@ -4,6 +4,8 @@ import { Fragment, Slice, type Attrs, type Node, type NodeType } from 'prosemirr
 import { liftListItem, sinkListItem, splitListItem, wrapInList } from 'prosemirror-schema-list';
 import { Selection, type Command, type Transaction } from 'prosemirror-state';
 import { addColumnAfter, addColumnBefore, addRowAfter, addRowBefore, deleteColumn, deleteRow, fixTables } from 'prosemirror-tables';
+import { Step } from 'prosemirror-transform';
+import { Transform as OlderTransform } from 'prosemirror-transform-1.13';
 import type { Team } from './teams.js';
 import { wikiNode, wikiSchema } from './wiki-schema.js';
 
@@ -49,8 +51,12 @@ const marking = (name: string, attrs: Attrs): Command =>
   doing((tr) => tr.addMark(tr.selection.from, tr.selection.to, wikiSchema.mark(name, attrs)));
 
 /** `open`: how many nodes are cut open at both ends, as in a selection that was copied. */
-const pasting = (open: number, ...nodes: Node[]): Command =>
-  doing((tr) => tr.replaceSelection(new Slice(Fragment.from(nodes), open, open)));
+const pasting = (slice: Slice): Command => doing((tr) => tr.replaceSelection(slice));
+const sliceOf = (open: number, ...nodes: Node[]): Slice => new Slice(Fragment.from(nodes), open, open);
+const paragraphsWith = (word: () => string): Slice =>
+  sliceOf(1, wikiNode('paragraph', word()), wikiNode('heading', word()), wikiNode('paragraph', word()));
+const tasksWith = (word: () => string): Slice =>
+  sliceOf(3, wikiNode('tasks', ...[word(), word()].map((one) => wikiNode('task', wikiNode('paragraph', one)))));
 
 /** After Enter at the start of a block, people go up into the new one. */
 const up: Command = doing((tr) => {
@@ -79,8 +85,8 @@ export const ACTIONS: readonly Action[] = [
   { name: 'press Backspace', removes: true, commands: () => [joinBackward] },
   { name: 'delete', selects: true, removes: true, commands: () => [deleteSelection] },
   { name: 'type over', selects: true, removes: true, commands: (word) => [typing(word())] },
-  { name: 'paste paragraphs', selects: true, removes: true, commands: (word) => [pasting(1, wikiNode('paragraph', word()), wikiNode('heading', word()), wikiNode('paragraph', word()))] },
-  { name: 'paste tasks', removes: true, commands: (word) => [pasting(3, wikiNode('tasks', ...[word(), word()].map((one) => wikiNode('task', wikiNode('paragraph', one)))))] },
+  { name: 'paste paragraphs', selects: true, removes: true, commands: (word) => [pasting(paragraphsWith(word))] },
+  { name: 'paste tasks', removes: true, commands: (word) => [pasting(tasksWith(word))] },
   { name: 'delete the task', removes: true, commands: () => [deleting('task')] },
   { name: 'delete the block', removes: true, commands: () => [deleting('paragraph', 'heading')] },
   { name: 'make a heading', commands: () => [setBlockType(typeOf('heading'), { level: 2 })] },
@@ -106,4 +112,18 @@ export const ACTIONS: readonly Action[] = [
   { name: 'undo twice', removes: true, commands: (_, team) => [team.undo, team.undo] },
   { name: 'undo and redo', removes: true, commands: (_, team) => [team.undo, team.redo] },
   { name: 'redo', removes: true, commands: (_, team) => [team.redo] },
+];
+
+const pastingAsBefore = (slice: Slice): Command => doing((tr) => {
+  const { steps } = new OlderTransform(tr.doc).replaceRange(tr.selection.from, tr.selection.to, slice);
+  for (const step of steps) tr.step(Step.fromJSON(wikiSchema, step.toJSON()));
+});
+
+/**
+ * Only recorded sessions use these. Before version 1.14, prosemirror-transform splits a table
+ * around pasted blocks that don't fit into a cell, and apps may still have such a version.
+ */
+export const OLDER_PASTES: readonly Action[] = [
+  { name: 'paste paragraphs with 1.13', removes: true, commands: (word) => [pastingAsBefore(paragraphsWith(word))] },
+  { name: 'paste tasks with 1.13', removes: true, commands: (word) => [pastingAsBefore(tasksWith(word))] },
 ];

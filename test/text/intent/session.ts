@@ -5,7 +5,7 @@
 import { Fragment, type Node } from 'prosemirror-model';
 import { TextSelection } from 'prosemirror-state';
 import type { EditorView } from 'prosemirror-view';
-import { ACTIONS } from './actions.js';
+import { ACTIONS, OLDER_PASTES } from './actions.js';
 import { faultsOfMerge, type Version } from './oracle.js';
 import type { Move, Recording, Script } from './scripts.js';
 import type { Team } from './teams.js';
@@ -54,7 +54,7 @@ export function play(team: Team, script: Script, isReversed: boolean): Played {
       let hasRemoved = false;
       for (const move of script.movesOf(round, person, () => view.state.doc)) {
         const [name, from, to, isAfterPause] = move;
-        const action = ACTIONS.find((one) => one.name === name);
+        const action = [...ACTIONS, ...OLDER_PASTES].find((one) => one.name === name);
         if (action === undefined) throw new Error(`No action is named "${name}".`);
         moves[round]?.[person]?.push(move);
         hasRemoved ||= action.removes === true;
