@@ -44,3 +44,12 @@ test('a pool shares four connections, and works again after the database has res
   await database.start();
   expect(new Set(await Promise.all(askMany())).size).toBe(4);
 });
+
+test('a connection that Kysely discards after a failed rollback is not lent again', async () => {
+  const pool = poolOf((await started()).url);
+  const client = await pool.connect();
+  await client.query('begin');
+  await client.query("set local application_name = 'in a transaction'");
+  client.release(true);
+  expect(await valueOf(pool, "select current_setting('application_name') as value")).not.toBe('in a transaction');
+});

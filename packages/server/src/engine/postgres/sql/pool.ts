@@ -13,12 +13,14 @@ export interface DatabaseClient {
     command: 'SELECT' | 'INSERT' | 'UPDATE' | 'DELETE' | 'MERGE'; rowCount: number; rows: Row[];
   }>;
   query<Cursor extends object>(cursor: Cursor): Cursor;
-  /** Returns the connection to the pool. */
-  release(): void;
+  /** Returns the connection to the pool, or closes it if `destroy` is true. */
+  release(destroy?: boolean): void;
 }
 
 /** A connection pool that you can pass as `pool` to Kysely's `PostgresDialect`. */
 export interface DatabasePool {
+  /** Always empty. Kysely's type of a pool requires it. */
+  readonly options: object;
   /** Takes a connection from the pool, waiting if all are in use. Errors: `database-…`. */
   connect(): Promise<DatabaseClient>;
   /** Closes the idle connections, and the others when they are released. */
@@ -73,10 +75,10 @@ export function createDatabasePool(text: string): DatabasePool {
     return {
       // reason: these are the overloads of `pg`, without a dependency on its types.
       query: client.query.bind(client) as DatabaseClient['query'],
-      release() {
+      release(destroy = false) {
         if (isReleased) return;
         isReleased = true;
-        if (isEnded) void connection.close();
+        if (isEnded || destroy) void connection.close();
         else idle.push(connection);
         givePlace();
       },
@@ -84,6 +86,7 @@ export function createDatabasePool(text: string): DatabasePool {
   }
 
   return {
+    options: {},
     async connect() {
       await takePlace();
       try {
