@@ -89,7 +89,7 @@ class SlowFirst extends BaseSequencer {
 const exported = ['sdk', 'server'].map((name) => readFileSync(inRoot(`packages/${name}/package.json`), 'utf8')).join();
 const cacheByExports: Plugin = {
   name: 'cache-by-exports',
-  configureVitest: (context) => context.experimental_defineCacheKeyGenerator(() => exported),
+  configureVitest: (context) => context.defineCacheKeyGenerator(() => exported),
 };
 
 export default defineConfig({
@@ -108,7 +108,7 @@ export default defineConfig({
     // `expect.poll` would give up after one second, which is too short for a page on a busy machine.
     expect: { poll: { timeout: 30_000 } },
     // Without this, each project transforms all sources again.
-    experimental: { fsModuleCache: true },
+    fsModuleCache: true,
     // These are bundles with the whole SDK, which Vitest would need seconds to transform. On a busy
     // machine, that is longer than the dev loop waits for a test's backend.
     server: { deps: { external: [/\/oxbow-dev-[^/]+\/backend\.mjs$/u, /\/test\/released\/\w+\/client\.mjs$/u] } },
