@@ -203,15 +203,19 @@ describe('an update whose predecessor is missing', () => {
 });
 
 describe('updates whose records name each other in circles', () => {
-  /** Imports an update into `home`. It follows updates that are named as `space/replica/seq`. */
+  /**
+   * Imports an update into `home`. It follows updates that are named as `space/replica/seq`, or as
+   * `space/replica/seq/used` if another device has made them.
+   */
   function importer(...spaces: string[]) {
     const { server, ann, allow } = scene(...spaces);
     const maker = scene('a').ann.open('a');
     maker.mutate('add', { id: 'c', by: 1 }, 2);
     const [model] = maker.tentative as [Update];
     const named = (name: string) => {
-      const [space = '', replica, seq] = name.split('/');
-      return { space: spaceOf(space), replica: replica as Update['id']['replica'], seq: Number(seq), at: model.at };
+      const [space = '', replica, seq, used] = name.split('/');
+      const id = { replica: replica as Update['id']['replica'], seq: Number(seq) };
+      return { space: spaceOf(space), ...id, at: model.at, ...(used !== undefined && { ofPeer: 'used' as const }) };
     };
     let lamport = model.lamport;
     const bring = (name: string, ...follows: string[]): void => {
@@ -337,6 +341,21 @@ describe('updates whose records name each other in circles', () => {
     expect(pending()).toEqual([1, 2, 1]);
     pass(server, [ann], 20);
     expect(pending()).toEqual([0, 0, 0]);
+  });
+
+  it.each([['a', 'b'], ['b', 'a']])("keep their author's order if %s can go on without another device's update in %s", (first, second) => {
+    const { server, ann, bring, pending } = importer('a', 'b');
+    // A laptop's update has got the number 2, behind the phone's own one.
+    bring(`${second}/phone/1`, `${first}/phone/1`);
+    bring(`${second}/phone/2`);
+    bring(`${first}/phone/1`, `${second}/phone/2/used`);
+    const frames = vi.spyOn(server.machine, 'frame');
+    ann.online();
+    pass(server, [ann], 14);
+    const sent = frames.mock.calls.map(([, frame]) => decodeMessage(frame)).filter((one) => one.kind === 'updates');
+    expect(sent[0]?.space).toBe(spaceOf(first));
+    expect(sent[0]?.updates[0]?.order?.follows).toMatchObject([{ ofPeer: 'used', standing: 'refused' }]);
+    expect(pending()).toEqual([0, 0]);
   });
 
   it('go on if the circle lacks the first waiting update of each space', () => {

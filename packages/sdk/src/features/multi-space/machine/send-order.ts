@@ -54,6 +54,8 @@ interface Blocked {
   readonly by: SpaceId;
   /** The predecessor, if it is here and not sent. */
   readonly unsent: LogEntry | undefined;
+  /** True if another device has made the predecessor, and this one must bring both updates. */
+  readonly isAcrossDevices: boolean;
 }
 
 export class SendOrder implements AuthorOrder {
@@ -193,12 +195,15 @@ export class SendOrder implements AuthorOrder {
       this.#sentAfter.set(placed.home, after.set(space, held));
       return { ...one, ...held.update.id };
     }
-    if (isOwnOrder && !isSent && this.#isInVain(placed, before)) return without(one, 'refused');
+    const isAcrossDevices = isOwnOrder && one.ofPeer !== undefined;
+    if (isOwnOrder && !isSent && this.#isInVain(placed, before, isAcrossDevices)) {
+      return without(one, 'refused');
+    }
     // The server counts the wait across the runs of the app, but only for an update that it gets.
     const isLeftToServer = link.keepsOrder && placed.entry.isAwaited && !held.isAwaited
       && one.ofPeer !== undefined && !this.#canBring(placed, before, link);
     if (isLeftToServer) return { ...one, ...held.update.id };
-    return this.#waits(placed, space, isSent ? undefined : held);
+    return this.#waits(placed, space, isSent ? undefined : held, isAcrossDevices);
   }
 
   /**
@@ -284,22 +289,26 @@ export class SendOrder implements AuthorOrder {
     return one;
   }
 
-  /** True if an own update may go before an own predecessor that is here and was not sent. */
-  #isInVain(placed: Placed, before: Placed): boolean {
+  /**
+   * True if an own update may go before an own predecessor that is here and was not sent. If a
+   * circle has updates of several devices, it is broken where one device waits for another. That
+   * keeps the order of each device, and an update that has used the missing rows gets a conflict.
+   */
+  #isInVain(placed: Placed, before: Placed, isAcrossDevices = false): boolean {
     const passed = this.#goesBefore.get(placed.entry) ?? [];
     if (passed.includes(before.entry)) return true;
     // `overtaking` deals with a circle through a space to which the user has no right.
     const spaces = [before.home, ...this.#chainOf(before.home).map(({ by }) => by)];
     const isForbidden = spaces.some((space) => lacksRight(this.#refusalOf(space)));
     if (isForbidden) return this.#mayOvertake(placed, before);
-    if (!this.#isLastingCircle(before, placed)) return false;
+    if (!this.#isLastingCircle(before, placed, isAcrossDevices)) return false;
     this.#goesBefore.set(placed.entry, [...passed, before.entry]);
     return true;
   }
 
   /** True if the two wait for each other, and the space of `later` has waited long enough. */
-  #isLastingCircle(earlier: Placed, later: Placed): boolean {
-    if (!this.#isStuckBehind(earlier, later)) return false;
+  #isLastingCircle(earlier: Placed, later: Placed, mayCrossDevices = true): boolean {
+    if (!this.#isStuckBehind(earlier, later, mayCrossDevices)) return false;
     this.#circlePatience.spend(later.home, this.#machine.now);
     return this.#circlePatience.hasRunOut(later.home);
   }
@@ -371,12 +380,16 @@ export class SendOrder implements AuthorOrder {
     return !open.replica.isLoaded || open.staging.rows !== undefined;
   }
 
-  #waits({ home, entry }: Placed, by: SpaceId, unsent?: LogEntry): 'waits' {
+  #waits(
+    { home, entry }: Placed, by: SpaceId, unsent?: LogEntry, isAcrossDevices = false,
+  ): 'waits' {
     const { replica } = entry.update.id;
     const blocked = this.#blocked.get(home) ?? new Map<ReplicaId, Blocked>();
     const first = blocked.get(replica)?.entry;
     const isFirst = first === undefined || first.removed || entry.rank <= first.rank;
-    if (isFirst) this.#blocked.set(home, blocked.set(replica, { entry, by, unsent }));
+    if (isFirst) {
+      this.#blocked.set(home, blocked.set(replica, { entry, by, unsent, isAcrossDevices }));
+    }
     this.deadlineMs = Math.min(this.deadlineMs, this.#machine.now + LOOK_MS);
     return 'waits';
   }
@@ -423,7 +436,7 @@ export class SendOrder implements AuthorOrder {
    * arises if imported updates have got new ids behind newer ones. Spaces whose updates alternate
    * wait for each other, too, but only for updates that can go.
    */
-  #isStuckBehind(earlier: Placed, later: Placed): boolean {
+  #isStuckBehind(earlier: Placed, later: Placed, mayCrossDevices: boolean): boolean {
     const reached = [earlier];
     const visited = new Set<Blocked>();
     for (const placed of reached) {
@@ -432,6 +445,7 @@ export class SendOrder implements AuthorOrder {
       for (const blocked of this.#blockedIn(home)) {
         const { entry, by, unsent } = blocked;
         if (unsent === undefined || visited.has(blocked)) continue;
+        if (blocked.isAcrossDevices && !mayCrossDevices) continue;
         if (!this.#buildsOn(placed, entry)) continue;
         visited.add(blocked);
         const before = { home: by, entry: unsent };
