@@ -231,7 +231,7 @@ describe.runIf(chromium !== undefined)('the demo of the cluster', { timeout: 240
     process.kill(await pidOf(victim), 'SIGKILL');
     // On a busy machine, the node could be back before a click in the browser has arrived.
     await fetch(`${url}press?turn=${turn}`, { method: 'POST', headers: { origin: new URL(url).origin } });
-    await expect.poll(narration, WAIT).toContain(`Node ${victim} didn’t answer`);
+    await expect.poll(() => narration(), WAIT).toContain(`Node ${victim} didn’t answer`);
     await expect.poll(() => terminal, WAIT).toContain(`warn: peer-cut (peer ${victim}`);
     await press('Try again');
     await press('Let Ann invite Ben');
@@ -243,7 +243,7 @@ describe.runIf(chromium !== undefined)('the demo of the cluster', { timeout: 240
     expect(await stop()).toBe(0);
     for (const pid of pids) expect(() => process.kill(pid, 0)).toThrow('ESRCH');
     await expect(fetch(`http://127.0.0.1:${pagePort}/`)).rejects.toThrow();
-    await expect.poll(narration, WAIT).toContain('The cluster has stopped');
+    await expect.poll(() => narration(), WAIT).toContain('The cluster has stopped');
   });
 
   test('works again on the same data, with the acts in another order', async () => {
