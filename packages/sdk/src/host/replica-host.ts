@@ -97,6 +97,8 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
    */
   readonly #afterLoss: (() => void)[] = [];
   /** Whether the browser was asked not to delete the store. */
+  /** The log entries when the host fell asleep. No store, tab or server can know a later one. */
+  heldAtSleep: WeakSet<object> | undefined;
   #hasAskedToKeep = false;
   #isTurnAsked = false;
   #cancelTimer: (() => void) | undefined;
@@ -473,6 +475,8 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
       if (!isOver) this.machine.endTurn(this.now, true);
       this.phase = 'asleep';
       this.machine.rest();
+      this.heldAtSleep = new WeakSet([...this.machine.spaces.values()]
+        .flatMap(({ replica }) => replica.insides.state.layers.log.entries));
     } else if (phase === 'starting') {
       this.phase = 'closed';
     }

@@ -1,6 +1,6 @@
 /** Pages that the user leaves by a link and comes back to. */
 import 'fake-indexeddb/auto';
-import { afterEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Storage } from '../../drivers/storage/storage.js';
 import { indexedDb } from '../../drivers/storage/storage-indexeddb.js';
 import { systemClock } from '../../drivers/system-clock.js';
@@ -142,6 +142,23 @@ describe.each([['with tabs()', true], ['without tabs()', false]])('a page %s', (
     first.page.comeBack();
     await Promise.all([last, late].map((receipt) => receipt.until('saved')));
     expect(first.items()).toEqual(['last', 'late']);
+    await first.replica.close();
+  });
+
+  it("keeps an update that it made while away, although another page's has the same number, name and time", async () => {
+    const now = vi.spyOn(Date, 'now').mockReturnValue(Date.now());
+    onTestFinished(() => now.mockRestore());
+    const { open } = scene(isShared);
+    const first = await open();
+    await first.page.leave();
+    const late = first.room.mutate.put(item('late'));
+    const second = await open();
+    await save(second, 'other');
+    await second.replica.close();
+
+    first.page.comeBack();
+    await late.until('saved');
+    expect(first.items()).toEqual(['late', 'other']);
     await first.replica.close();
   });
 

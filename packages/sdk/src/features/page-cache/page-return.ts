@@ -138,7 +138,7 @@ function handOver<A extends AppDefinition>(
   undos.takeOver(replica.insides.state.undos, history === replica.head.history);
   if (isSameHistory && replica.csn > now.csn) catchUp(now, replica);
   reportLostCommits(replica, now);
-  const { unknown, others } = moveReceipts(replica, now);
+  const { unknown, others } = moveReceipts(replica, now, former.heldAtSleep);
   const { state, settler } = now.insides;
   const finish = (): void => {
     settler.change((batch) => batch.insert(reissued(now.insides, unknown, new Map(), isUnheard)));
@@ -213,7 +213,7 @@ function reportLostCommits<A extends AppDefinition>(
  * because another page may have used their numbers in the meantime. `others` are of other tabs.
  */
 function moveReceipts<A extends AppDefinition>(
-  former: SpaceReplica<A>, now: SpaceReplica<A>,
+  former: SpaceReplica<A>, now: SpaceReplica<A>, heldAtSleep: WeakSet<object> | undefined,
 ): { readonly unknown: readonly LogEntry[]; readonly others: readonly LogEntry[] } {
   const { state, settler } = now.insides;
   const { log } = former.insides.state.layers;
@@ -241,6 +241,13 @@ function moveReceipts<A extends AppDefinition>(
   for (const entry of log.entries) {
     const { own, stage, receipt, update } = entry;
     if (!own) continue;
+    // The store cannot know this update, even if another page's has the same id, name and time.
+    const isMadeAsleep = heldAtSleep?.has(entry) === false && stage === 'local'
+      && update.formerly === undefined;
+    if (isMadeAsleep) {
+      unknown.push(entry);
+      continue;
+    }
     const carried = new CarriedUpdate(update, now);
     const { isKnown, held, outcome, settledId: id = update.id } = carried;
     // The number is settled, but this page never learned that the disk has the update. So the
