@@ -485,7 +485,7 @@ async function forward(address: string, watch: { seen?(bytes: Buffer, connection
       });
       if (isFrozen) from.pause();
     }
-    near.on('data', (bytes) => watch.seen?.(bytes, connection));
+    near.on('data', (bytes: Buffer) => watch.seen?.(bytes, connection));
     if (isFrozen) near.pause();
   });
   await new Promise<void>((resolve) => server.listen(0, LOOPBACK, resolve));
