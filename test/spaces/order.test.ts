@@ -345,7 +345,7 @@ describe('updates whose records name each other in circles', () => {
 
   it.each([['a', 'b'], ['b', 'a']])("keep their author's order if %s can go on without another device's update in %s", (first, second) => {
     const { server, ann, bring, pending } = importer('a', 'b');
-    // A laptop's update has got the number 2, behind the phone's own one.
+    // Number 2 stands for a laptop's update, which the phone has reissued behind its own.
     bring(`${second}/phone/1`, `${first}/phone/1`);
     bring(`${second}/phone/2`);
     bring(`${first}/phone/1`, `${second}/phone/2/used`);

@@ -97,7 +97,7 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
    */
   readonly #afterLoss: (() => void)[] = [];
   /** Whether the browser was asked not to delete the store. */
-  /** The log entries when the host fell asleep. No store, tab or server can know a later one. */
+  /** What the logs held when the host fell asleep. Later updates exist only in this page. */
   heldAtSleep: WeakSet<object> | undefined;
   #hasAskedToKeep = false;
   #isTurnAsked = false;
