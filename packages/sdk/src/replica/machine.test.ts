@@ -12,6 +12,7 @@ import {
 import { ReplicaMachine } from './machine.js';
 import type { Profile } from './disk/profile.js';
 import type { SpaceReplica } from './space/space.js';
+import { committed, foreign } from './testing/one-space.js';
 import { shelfApp as app } from './testing/shelf-app.js';
 import { Recorder, type Asked } from './testing/recorder.js';
 
@@ -511,6 +512,29 @@ describe('the state machine of a replica', () => {
       all.machine.tick(1);
       expect(kinds(all.out.take()).filter((kind) => kind === 'send open')).toEqual(asked);
     }
+  });
+
+  it.each(['before', 'after'])('asks again at once if imported updates get new ids %s the server refuses them', (when) => {
+    const all = live();
+    openedBy(all);
+    const imported = { ...foreign(['laptop', 1, 1], ['put', put('a')]), rescued: true as const };
+    const ofCopy = committed(1, foreign(['laptop', 1, 2], ['put', put('b')]));
+    const commits: Message = { kind: 'commits', space: ROOM, history: 'one', entries: [ofCopy] };
+    const refusal: Message = {
+      kind: 'fail', space: ROOM, code: 'foreign-replica', message: 'No.', sendingOnly: true,
+    };
+    all.room.receiveUpdates([imported]);
+    all.machine.endTurn(0);
+    for (const message of when === 'before' ? [commits, refusal] : [refusal, commits]) {
+      all.say(message);
+      all.machine.endTurn(0);
+    }
+    expect(all.room.tentative).toMatchObject([{ formerly: imported.id }]);
+    expect(all.machine.facts(ROOM, 0)?.stalled?.code).toBe('foreign-replica');
+
+    all.out.take();
+    all.machine.tick(1);
+    expect(kinds(all.out.take())).toContain('send open');
   });
 
   it('never throws, whatever text arrives at any time', async () => {

@@ -35,10 +35,12 @@ interface Talk {
   /** True if the peer refuses the whole space for so long that no commits are expected. */
   isSilent: boolean;
   /**
-   * True if all committed rows were replaced since we last asked the peer to accept our updates.
-   * The updates that it refuses may be gone since then.
+   * True if updates that we have sent may be gone, so that a refusal of them is outdated when it
+   * arrives. That happens when all committed rows are replaced, or imported updates get new ids.
    */
-  isRebased: boolean;
+  mayBeOutdated: boolean;
+  /** `Settler.droppedImports` when we last looked. */
+  droppedImports: number;
   retryAtMs: number | undefined;
   /** What the peer has of the space, as it said last. */
   theirs: Summary | undefined;
@@ -169,6 +171,8 @@ const NO_RIGHT: ReadonlySet<string> = new Set(['forbidden', 'access-ended']);
 const turnOf = ({ isWaiting, wasRefused, replica, servedMs }: OpenSpace): number =>
   (isWaiting && !wasRefused ? (replica.oldestAt ?? 0) - limits.atMax : servedMs);
 
+const droppedImportsIn = ({ replica }: OpenSpace): number => replica.insides.settler.droppedImports;
+
 export class SyncLink {
   readonly session: Connection;
   /** When the connection was ready for use, in ms since the replica started. */
@@ -261,7 +265,8 @@ export class SyncLink {
     const forbidden = this.#role.isAuthority ? space.forbidden : undefined;
     const refusal = forbidden ?? this.session.leaderless?.get(space.space);
     this.#talks.set(space.space, {
-      space, refusal, isDeaf: false, isSilent: false, isRebased: false,
+      space, refusal, isDeaf: false, isSilent: false, mayBeOutdated: false,
+      droppedImports: droppedImportsIn(space),
       retryAtMs: undefined, theirs: undefined, history: undefined, knownSeq: 0, remindedMs: now,
     });
     if (isPaced) this.#queued.set(space.space, space);
@@ -310,6 +315,16 @@ export class SyncLink {
   /** The space has something new to send. */
   changed(space: SpaceId): void {
     this.#exchanges.changed(space);
+    const talk = this.#talks.get(space);
+    if (talk === undefined || talk.droppedImports === droppedImportsIn(talk.space)) return;
+    talk.droppedImports = droppedImportsIn(talk.space);
+    this.#onUpdatesGone(talk);
+  }
+
+  /** The peer may have refused exactly these updates, so it is asked again without a pause. */
+  #onUpdatesGone(talk: Talk): void {
+    if (talk.isDeaf) talk.retryAtMs = this.#nowMs;
+    else talk.mayBeOutdated = true;
   }
 
   onMessage(message: SpaceMessage | Ack, chars: number, now: number): void {
@@ -370,9 +385,7 @@ export class SyncLink {
     this.#hasAdvanced ||= talk.space.replica.csn !== csn;
     // A peer that had no commits has named no history in its `opened`, but reads need to know it.
     if (talk.theirs && 'history' in message) talk.history ||= message.history;
-    if (message.kind !== 'transferred') return;
-    if (talk.isDeaf) talk.retryAtMs = now;
-    else talk.isRebased = true;
+    if (message.kind === 'transferred') this.#onUpdatesGone(talk);
   }
 
   /** Sends as much as the link has room for. */
@@ -517,8 +530,8 @@ export class SyncLink {
   #onFail({ space, code, message, retryMs, sendingOnly, history, deletedAt }: SpaceFail): void {
     const talk = this.#talks.get(space);
     if (talk === undefined) return;
-    const isToAsk = sendingOnly === true && talk.isRebased;
-    talk.isRebased = false;
+    const isToAsk = sendingOnly === true && talk.mayBeOutdated;
+    talk.mayBeOutdated = false;
     if (!sendingOnly) talk.round = undefined;
     this.#stop(talk, { code, message }, isToAsk ? 0 : retryMs, sendingOnly);
     if (!this.#role.isAuthority) return;
