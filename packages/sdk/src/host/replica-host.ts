@@ -96,9 +96,9 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
    * it.
    */
   readonly #afterLoss: (() => void)[] = [];
-  /** Whether the browser was asked not to delete the store. */
   /** What the logs held when the host fell asleep. Later updates exist only in this page. */
   heldAtSleep: WeakSet<object> | undefined;
+  /** Whether the browser was asked not to delete the store. */
   #hasAskedToKeep = false;
   #isTurnAsked = false;
   #cancelTimer: (() => void) | undefined;

@@ -322,6 +322,29 @@ describe('a tab that was left before the tab with the disk had saved its update'
 
   it('does not repeat the update if the other tab had received it', () => leftTab(true));
 
+  it("keeps an update that it made while away, although another tab's has the same id, name and time", async () => {
+    const now = vi.spyOn(Date, 'now').mockReturnValue(Date.now());
+    onTestFinished(() => now.mockRestore());
+    const { open, server, settleAll, comeBack } = scene(true);
+    const leaderTab = await open();
+    const second = await open();
+    await second.page.leave();
+    const late = second.room.mutate.put(item('late'));
+    const third = await open();
+    const other = third.room.mutate.put(item('other'));
+    expect([other.id, other.at]).toEqual([late.id, late.at]);
+    await other.until('saved');
+    await settleAll(leaderTab);
+
+    await comeBack(second);
+    await late.until('committed');
+    expect(second.items()).toEqual(['late', 'other']);
+    // A server would take an update with that first id for a repeat of the other one.
+    const sent = server.heard.flatMap((message) => (message.kind === 'updates' ? message.updates : []));
+    expect(sent.map(({ formerly }) => formerly)).toEqual([undefined, undefined]);
+    for (const { replica } of [second, third, leaderTab]) await replica.close();
+  });
+
   it('does not repeat the update if the next page opened the store after the update was committed', async () => {
     const { open, server, settleAll, comeBack } = scene(true);
     const first = await open();
