@@ -73,7 +73,7 @@ export class Cashier {
       checkSum(found.map(({ euros }) => euros));
       asked.answered({
         lists: new Map(found.map(({ space, values }) => [space, values])),
-        shown: new Map(Array.from(csns, ([space, csn]) => [space, { ...shownIn(setting, space, parts.replicaOf(space)), csn }])),
+        shown: new Map(Array.from(csns, ([space, csn]) => [space, { ...shownIn(setting, space, parts.replicaOf(space), process), csn }])),
       });
       release();
     }));

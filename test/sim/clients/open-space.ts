@@ -74,7 +74,7 @@ export class OpenSpace {
     // The read must also include what updates of other spaces did here.
     const moment = moments.asked(process.name);
     whenCurrent(machine, spaceId(name), process.bound(() => {
-      const shown = shownIn(this.#setting, name, replica);
+      const shown = shownIn(this.#setting, name, replica, process);
       answered?.(shown);
       moment.answered({ lists: new Map(), shown: new Map([[name, shown]]) });
       done?.();
@@ -183,9 +183,16 @@ export class OpenSpace {
   }
 }
 
-/** The commits that a replica has at the moment. */
-export const shownIn = (setting: Setting, space: string, { head }: SpaceReplica<typeof app>): Shown =>
-  ({ history: truthOf(setting, space).of(head.history), csn: head.csn });
+/**
+ * The commits that a replica has at the moment. An empty space names no history, so a read of it in
+ * a group belongs to the history of the primary that has answered the `reader`.
+ */
+export function shownIn(
+  setting: Setting, space: string, { head }: SpaceReplica<typeof app>, reader?: Process,
+): Shown {
+  const followed = reader && setting.serverless()?.historyFollowedBy(reader);
+  return { history: truthOf(setting, space).of(head.history || (followed ?? '')), csn: head.csn };
+}
 
 /** Converts the server's rows to the version of the app that the client runs. */
 export const shownBy = ({ version }: Viewer, rows: RowsByTable): RowsByTable =>

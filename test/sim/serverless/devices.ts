@@ -21,7 +21,7 @@ import type { Process } from '../world/world.js';
 import type { Serverless } from './draw.js';
 import { Histories } from './histories.js';
 import { PrimaryDisk } from './primary-disk.js';
-import { ViewChecks } from './view-checks.js';
+import { ViewChecks, viewOf } from './view-checks.js';
 
 /** A running program or tab. */
 export interface Page {
@@ -72,6 +72,12 @@ export class Devices {
   /** The devices on which a page still runs the first version of the app. */
   get outdated(): ReadonlySet<string> {
     return new Set([...this.#pages.values()].flatMap(({ device, version }) => (version === 1 ? device : [])));
+  }
+
+  /** The history of the primary that this page's device follows. */
+  historyFollowedBy({ name }: Process): string | undefined {
+    const group = this.#newestLeaderTab.get(deviceNamed(name));
+    return group === undefined || this.haveMoved ? undefined : viewOf(group)?.history;
   }
 
   /** What differs from the options of a replica that has a server. */
