@@ -80,6 +80,7 @@ interface Written {
   readonly csn: number;
   readonly base: NaiveTables;
   readonly log: readonly Update[];
+  readonly commits: readonly CommitEntry[];
   readonly users: ReadonlyMap<ReplicaId, string | null>;
   readonly settled: ReadonlyMap<ReplicaId, number>;
 }
@@ -91,6 +92,10 @@ export class Oracle {
   #users = new Map<ReplicaId, string | null>();
   #settled = new Map<ReplicaId, number>();
   #log: Update[] = [];
+  /** The commits since all rows were last replaced. */
+  #commits: CommitEntry[] = [];
+  /** The outcomes of the pending updates that are already committed under other ids. */
+  #repeated = new WeakMap<Update, Outcome>();
   #written: Written;
   self: ReplicaId;
   /**
@@ -107,8 +112,8 @@ export class Oracle {
     this.#user = user;
     this.#base = new NaiveTables(app);
     this.#written = {
-      self, former: [], history: '', csn: 0, base: this.#base.copy(), log: [], users: new Map(),
-      settled: new Map(),
+      self, former: [], history: '', csn: 0, base: this.#base.copy(), log: [], commits: [],
+      users: new Map(), settled: new Map(),
     };
   }
 
@@ -119,6 +124,16 @@ export class Oracle {
   add(update: Update): void {
     this.#log.push(update);
     this.#log.sort(compareStamps);
+    this.#noteRepeats();
+  }
+
+  #noteRepeats(): void {
+    for (const update of this.#log) {
+      const first = updateKey(update.formerly ?? update.id);
+      const commit = this.#commits.find(({ id, body }) => updateKey(body?.formerly ?? id) === first
+        && body?.name === update.name && body.at === update.at);
+      if (commit !== undefined && !this.#repeated.has(update)) this.#repeated.set(update, commit.outcome);
+    }
   }
 
   /**
@@ -148,6 +163,8 @@ export class Oracle {
       fresh.push(entry);
     }
     for (const { body } of fresh) if (body?.formerly !== undefined) this.#dropFormer(body.formerly);
+    this.#commits.push(...fresh);
+    this.#noteRepeats();
   }
 
   /**
@@ -163,7 +180,9 @@ export class Oracle {
     if (base.history === this.history && base.csn <= this.csn) return;
     if (this.history !== '' && base.history !== this.history) {
       this.#log = this.#log.filter(({ id }) => id.replica === this.self);
+      this.#repeated = new WeakMap();
     }
+    this.#commits = [];
     this.history = base.history;
     this.csn = base.csn;
     this.#base = new NaiveTables(this.#app);
@@ -180,13 +199,13 @@ export class Oracle {
     const { self, history, csn } = this;
     this.#written = {
       self, former: this.#former, history, csn, base: this.#base.copy(), log: [...this.#log],
-      users: new Map(this.#users), settled: new Map(this.#settled),
+      commits: [...this.#commits], users: new Map(this.#users), settled: new Map(this.#settled),
     };
   }
 
   /** Returns to the state on disk. Everything newer is lost. */
   restart(): void {
-    const { self, former, history, csn, base, log, users, settled } = this.#written;
+    const { self, former, history, csn, base, log, commits, users, settled } = this.#written;
     this.self = self;
     this.#former = former;
     this.history = history;
@@ -195,6 +214,9 @@ export class Oracle {
     this.#log = [...log];
     this.#users = new Map(users);
     this.#settled = new Map(settled);
+    this.#commits = [...commits];
+    this.#repeated = new WeakMap();
+    this.#noteRepeats();
   }
 
   reissued(replica: ReplicaId, updates: readonly Update[]): void {
@@ -214,8 +236,9 @@ export class Oracle {
     const pending = this.#log.map((update) => {
       const { replica } = update.id;
       const user = replica === this.self ? this.#user : (this.#users.get(replica) ?? null);
+      const refusal = this.#repeated.get(update);
       const { outcome, effects } = execute(
-        this.#app, tentative, { update, user, side: 'client', dev: true },
+        this.#app, tentative, { update, user, side: 'client', dev: true, refusal },
       );
       tentative.apply(effects);
       return { id: updateKey(update.id), outcome };
