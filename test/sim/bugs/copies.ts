@@ -1,4 +1,5 @@
 /** Planted bugs that take an equal ID as proof that two updates are the same. */
+import { SHOWN_ONCE } from '../checks/oracle.js';
 import { FOLLOWS } from '../checks/shown.js';
 import type { Scene } from '../swarm.js';
 import { inScene, type PlantedBug } from './planted-bug.js';
@@ -20,6 +21,14 @@ const WITH_FILES: Scene = {
 };
 
 export const COPY_BUGS: readonly PlantedBug[] = inScene(WITH_FILES, [
+  {
+    name: 'repeat-shown-on-its-commit',
+    what: 'a pending update still changes rows after it has been committed under another ID',
+    breaks: SHOWN_ONCE,
+    file: `${sdk}/replica/space/settlement.ts`,
+    find: 'state.hideCommitted(csnBefore);',
+    put: 'void csnBefore;',
+  },
   {
     name: 'seen-update-needs-no-proof',
     what: 'the server assumes that the updates which an author has seen have run',

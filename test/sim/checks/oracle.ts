@@ -4,7 +4,11 @@
  * must show the same rows.
  */
 import { execute, keyText, refusalByNeeds, Tables, type ReadTx, type Standing } from '@oxbow/sdk/model';
-import { updateKey, type Effect, type Needs, type Outcome, type UpdateId } from '@oxbow/sdk/protocol';
+import {
+  updateKey, type CommitEntry, type Effect, type Needs, type Outcome, type UpdateId,
+} from '@oxbow/sdk/protocol';
+import { keptCommitsWith } from '../../../packages/sdk/src/replica/log/kept-by-id.js';
+import type { LogEntry } from '../../../packages/sdk/src/replica/log/log.js';
 import type { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
 import { OVER_SPACES, type app } from '../clients/app.js';
 import type { StockTables } from '../constraints/app.js';
@@ -64,6 +68,7 @@ export function checkViews(
   const pending = new Map(space.pending().map((each) => [updateKey(each.id), each]));
   for (const entry of space.insides.state.layers.log.all) {
     const { update } = entry;
+    const repeated = entry.isPart ? undefined : repeatedOutcome(space, entry, client.name, truth);
     // An update over several spaces also depends on the other spaces, which are not here. So does
     // an answer to one. Take over the result that the replica has computed.
     if (entry.isPart || OVER_SPACES.has(update.name) || update.name === 'answer') {
@@ -95,8 +100,8 @@ export function checkViews(
       || update.order?.isOvertaken === true
       ? outcome : refusalByNeeds(update.needs, standingOf);
     const execution = execute(ofClient, tables, {
-      update, user: own ? client.user : entry.user, side: 'client', dev: false, refusal,
-      space: space.insides.state.space,
+      update, user: own ? client.user : entry.user, side: 'client', dev: false,
+      refusal: repeated ?? refusal, space: space.insides.state.space,
       // Updates are hidden if their author has signed two under one number
       // (features/peers/machine/space/rivals.ts).
       ...(entry.parsed?.kind === 'unknown' && { parsed: entry.parsed }),
@@ -108,6 +113,32 @@ export function checkViews(
   const rows = tentativeRows(space);
   const replayed = Object.fromEntries(Object.keys(rows).map((table) => [table, [...tables.rows(table)]]));
   checkEqualRows(rows, replayed, `the tentative view of ${client.name} is a replay of its log`);
+}
+
+export const SHOWN_ONCE = 'a pending update is not shown on top of its own commit';
+
+/**
+ * The outcome of the commit that has already settled this pending update under another id. The
+ * replica must notice such a commit if it still keeps it, and may remember one that it has dropped.
+ */
+function repeatedOutcome(
+  space: SpaceReplica<typeof app>, entry: LogEntry, client: string, truth: Truth,
+): Outcome | undefined {
+  const { update, firstId, repeats, execution: { effects } } = entry;
+  const where = `${client} ${updateKey(update.id)}`;
+  const isOfUpdate = ({ id, user, body }: CommitEntry): boolean =>
+    updateKey(id) !== updateKey(update.id) && updateKey(body?.formerly ?? id) === updateKey(firstId)
+    && body?.name === update.name && body.at === update.at && (entry.user ?? user) === user;
+  const { state } = space.insides;
+  const kept = keptCommitsWith(firstId, state)
+    .find((commit) => state.kept.at(commit.csn) !== undefined && isOfUpdate(commit));
+  if (kept !== undefined && effects.length > 0) {
+    throw new Violation(SHOWN_ONCE, `${where} is committed as ${updateKey(kept.id)}`);
+  }
+  if (repeats === undefined) return undefined;
+  const commit = kept ?? truth.get(updateKey(repeats.id));
+  if (commit !== undefined && isOfUpdate(commit)) return commit.outcome;
+  throw new Violation('a pending update is hidden only by its own commit', `${where} by ${updateKey(repeats.id)}`);
 }
 
 /** A large table skips pages for a lookup, and counts without reading its rows. */

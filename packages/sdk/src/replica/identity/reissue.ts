@@ -37,6 +37,7 @@ interface Issuer {
   nextSeq: number;
   knownSeq(replica: ReplicaId): number;
   settledSeq(replica: ReplicaId): number;
+  hideCommitted(csn: number): void;
 }
 
 /** The part of `SpaceInsides` that this file changes. */
@@ -95,6 +96,7 @@ export function reissue(space: Space, replica: ReplicaId): void {
     // are our own.
     changes.headChanged(state.head);
     batch.insert(reissued(space, all, newIds));
+    state.hideCommitted(0);
   });
   const areAllMoved = layers.log.entries.every(({ own, update }) =>
     !own || ids.isOurs(update.id.replica));
@@ -135,6 +137,7 @@ export function adopt(space: Space, updates: readonly Update[]): void {
     const entries = updates.map((update) =>
       new LogEntry({ ...update, context: { ...update.context, isUnsure: true } }, true, user));
     batch.insert(reissued(space, entries, newIds));
+    space.state.hideCommitted(0);
   });
 }
 

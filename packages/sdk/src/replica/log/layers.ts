@@ -129,8 +129,8 @@ export function isMet({ onlyRead, execution, rank }: LogEntry, above: Touches): 
 
 export const refusalOf = (
   { standingOf, neighbours }: Layers, entry: LogEntry,
-): Outcome | undefined =>
-  neighbours?.refusalOf(entry) ?? refusalByNeeds(entry.update.needs, (id) => standingOf(id, entry));
+): Outcome | undefined => entry.repeats?.outcome ?? neighbours?.refusalOf(entry)
+  ?? refusalByNeeds(entry.update.needs, (id) => standingOf(id, entry));
 
 /**
  * True if the update must run again whatever it has read: it is stale, or an update that it depends

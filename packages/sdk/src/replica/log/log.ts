@@ -25,7 +25,8 @@ import type { SeenUpdate } from '../../protocol/data/seen-update.js';
 import { explain } from '../../protocol/data/explain.js';
 import { byReplica, highest, invariant, updateKey } from '../../protocol/index.js';
 import type {
-  Context, Effect, KeyText, Outcome, ReplicaId, SpaceId, Update, UpdateId, VersionVector,
+  CommitEntry, Context, Effect, KeyText, Outcome, ReplicaId, SpaceId, Update, UpdateId,
+  VersionVector,
 } from '../../protocol/index.js';
 import { inCausalOrder } from './causal-order.js';
 import { EntryList, isLeft } from './entry-list.js';
@@ -89,8 +90,13 @@ export class LogEntry {
   /** The `watched` set of the log that has this entry. */
   watchedIn: Set<LogEntry> | undefined;
   receipt: UpdateReceipt | undefined;
-  /** Set if the latest run was refused only because this update depends on a refused one. */
+  /**
+   * The outcome of the latest run if the mutation was not called, because this update depends on a
+   * refused one or `repeats` a commit.
+   */
   refusal: Outcome | undefined;
+  /** Set if the update is already committed under another id, so that it must change no row. */
+  repeats: Pick<CommitEntry, 'id' | 'outcome'> | undefined;
   /** Earlier own updates that touched the same data and were refused by the server. */
   refusedBelow: UpdateId[] | undefined;
   /**
@@ -355,8 +361,14 @@ export class TentativeLog {
   /** The updates that had this id first. Copies of a replica give one id to several. */
   withFirstId(id: UpdateId): readonly LogEntry[] {
     const held = this.get(id);
-    const renamed = this.#renamed.get(updateKey(id)) ?? [];
+    const renamed = this.reissuesOf(id);
     return held === undefined || held.update.formerly ? renamed : [held, ...renamed];
+  }
+
+  /** The updates that had this id first, and have another one now. */
+  reissuesOf(id: UpdateId): readonly LogEntry[] {
+    // Each commit asks, and most logs have no reissues, so they need not build the key.
+    return this.#renamed.size === 0 ? [] : this.#renamed.get(updateKey(id)) ?? [];
   }
 
   /** The updates that undo this one, in stamp order. */

@@ -1,19 +1,23 @@
 /**
- * Finds the inverse of an own update at the moment when it is settled, because the rows that it has
- * replaced are gone afterwards. A commit tells exactly which rows those were. If a snapshot skips
- * the commit, the update keeps the inverse that it had while it was pending.
+ * Finds the inverse of an own update from the rows that it has replaced. These are gone once the
+ * update is settled, so the inverse is found at that moment, when the commit tells exactly which
+ * rows they were. If a snapshot skips the commit, the update keeps the inverse that it had while it
+ * was pending.
  */
 import type { AppDefinition, Inverse } from '../../model/index.js';
 import { TRANSACTED_TABLE } from '../../model/rows/outcome-row.js';
+import type { KnownInverse } from '../../model/run/inverse.js';
+import { explain } from '../../protocol/data/explain.js';
+import { withCure } from '../../protocol/data/with-cure.js';
 import { OxbowError, type Effect, type ReceivedBase, type Update } from '../../protocol/index.js';
 import { Ledger } from '../log/ledger.js';
 import type { LogEntry } from '../log/log.js';
 import { rowsAt } from '../log/overlay.js';
+import type { FinalOutcome } from '../log/receipt.js';
 import type { RecentEntry } from '../log/recent-log.js';
 import type { NoInverse, UndoRecord } from '../outcomes/undo.js';
 import { originOf } from '../identity/naming.js';
 import type { SpaceState } from './state.js';
-import { isInvertible, pendingInverse } from './taking-back.js';
 
 export type FoundInverse = UndoRecord | NoInverse;
 
@@ -50,6 +54,14 @@ export function committedInverse<A extends AppDefinition>(
   });
 }
 
+/** The inverse of a pending update that changes no row, because a commit has already done so. */
+export function repeatedInverse<A extends AppDefinition>(
+  state: SpaceState<A>, held: LogEntry,
+): FoundInverse | undefined {
+  const commit = held.repeats && state.kept.find(held.repeats.id);
+  return commit && committedInverse(state, held, commit);
+}
+
 /** The inverses of the own updates that a snapshot includes. Call it before the rows change. */
 export function skippedInverses<A extends AppDefinition>(
   state: SpaceState<A>, base: ReceivedBase,
@@ -83,4 +95,42 @@ function found<A extends AppDefinition>(
     if (!(error instanceof OxbowError)) throw error;
     return { id, csn, error };
   }
+}
+
+/** The inverse of a pending update, from the rows that it has replaced on this device. */
+export function pendingInverse<A extends AppDefinition>(
+  state: SpaceState<A>, entry: LogEntry,
+): KnownInverse | undefined {
+  const { runner, layers } = state;
+  const { execution: { effects, outcome }, rank } = entry;
+  if (!isInvertible(state, entry, outcome)) throw impossible(state, outcome);
+  const before = effects.map(({ table, key }) => layers.overlay.rowBelow(table, key, rank));
+  const others = layers.neighbours?.done(layers, entry);
+  const rowsWith = rowsAt(runner.app, entry, layers.overlay.readerAt(rank));
+  return runner.inverse(entry, { outcome, effects, before, rowsWith, others });
+}
+
+/** If the rows are of a newer version of the app, an inverse would erase their new fields. */
+export const isInvertible = <A extends AppDefinition>(
+  { migrations }: SpaceState<A>, { parsed }: LogEntry, { kind }: FinalOutcome,
+): boolean => kind !== 'rejected' && !migrations.isBehind
+  && parsed?.kind === 'ready' && parsed.definition.inverse !== undefined;
+
+export function impossible<A extends AppDefinition>(
+  { migrations }: SpaceState<A>, outcome: FinalOutcome | undefined,
+): OxbowError {
+  if (outcome?.kind === 'rejected') {
+    const problem = `The update was refused (${outcome.code}), so there is nothing to undo.`;
+    return new OxbowError('undo-rejected', problem);
+  }
+  if (migrations.isBehind) {
+    return new OxbowError('app-outdated', 'Cannot undo this update: its rows are of a newer version of the app.');
+  }
+  return new OxbowError(
+    'undo-unknown',
+    withCure(
+      'Cannot undo this update.',
+      explain('It has no inverse, needs rows that this device lacks, is too old, or was undone.'),
+    ),
+  );
 }

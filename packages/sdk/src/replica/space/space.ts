@@ -70,8 +70,8 @@ export interface PendingUpdate {
   /** When the author made the update, in milliseconds since 1970. */
   readonly at: number;
   /**
-   * True if this version of the app doesn't know the mutation, or if the update is already
-   * committed under another ID. The update is kept and passed on, but changes nothing here.
+   * True if this version of the app doesn't know the mutation. The update is kept and passed on,
+   * but changes nothing here.
    */
   readonly opaque: boolean;
   /** The outcome on this device so far. */
@@ -347,6 +347,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
       undoes: undoes && undoneAgain(this.#state, this.#present(undoes), record.undone),
       retries: undoes ? undefined : retries,
     });
+    if (formerly) this.#settler.change(() => this.#state.hideCommitted(0));
     this.accept(id);
     // The server recognizes a second undo by the update that it names, so all name the new one.
     const undone = { ...formerly ?? receipt.id, at: receipt.at };

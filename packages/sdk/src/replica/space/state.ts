@@ -347,17 +347,18 @@ export class SpaceState<A extends AppDefinition> implements Holding {
   }
 
   /**
-   * Finds the pending updates of other replicas whose reissues are among the recent commits after
-   * `csn`. They run like unknown mutations from now on, which change no row. They stay in the log,
-   * because the updates that follow them could not be accepted or passed on without them.
+   * Finds the pending updates that the recent commits after `csn` contain under other ids. From now
+   * on they have the outcome of that commit and change no row, as on the server. They stay in the
+   * log, because the updates that follow them could not be accepted or passed on without them.
    */
   hideCommitted(csn: number): void {
-    for (const { entry: { body, user } } of this.kept.since(csn)) {
-      if (body?.formerly === undefined) continue;
-      for (const held of this.layers.log.withFirstId(body.formerly)) {
+    const { log } = this.layers;
+    for (const { entry: { id, body, user, outcome } } of this.kept.since(csn)) {
+      if (body === undefined) continue;
+      for (const held of body.formerly ? log.withFirstId(body.formerly) : log.reissuesOf(id)) {
         const isSame = isSameWish(body, held.update) && (held.user ?? user) === user;
-        if (held.isAwaited || !isSame) continue;
-        held.parsed = { kind: 'unknown' };
+        if (!isSame || held.repeats !== undefined) continue;
+        held.repeats = { id, outcome };
         held.stale = true;
       }
     }

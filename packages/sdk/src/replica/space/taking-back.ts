@@ -6,12 +6,10 @@
 import type { AppDefinition } from '../../model/index.js';
 import type { KnownInverse } from '../../model/run/inverse.js';
 import { OxbowError } from '../../protocol/index.js';
-import { withCure } from '../../protocol/data/with-cure.js';
-import { explain } from '../../protocol/data/explain.js';
 import type { UpdateId, Value } from '../../protocol/index.js';
 import type { Undone } from './built-on.js';
+import { impossible, pendingInverse, repeatedInverse } from './inverses.js';
 import type { LogEntry } from '../log/log.js';
-import { rowsAt } from '../log/overlay.js';
 import type { FinalOutcome, Receipt } from '../log/receipt.js';
 import type { UndoRecord } from '../outcomes/undo.js';
 import type { SpaceState } from './state.js';
@@ -68,48 +66,10 @@ function inverseFor<A extends AppDefinition>(
   state: SpaceState<A>, id: UpdateId, outcomeOf?: TakingBack<A>['outcomeOf'],
 ): (KnownInverse & Pick<UndoRecord, 'undone'>) | undefined {
   const entry = state.layers.log.get(id);
-  if (entry?.own === true) return pendingInverse(state, entry);
-  const record = state.undos.get(id);
+  if (entry?.own && !entry.repeats) return pendingInverse(state, entry);
+  const record = entry?.own ? repeatedInverse(state, entry) : state.undos.get(id);
   if (record === undefined) throw impossible(state, outcomeOf?.(id));
   if ('name' in record) return { ...record, args: state.runner.migrate(record) };
   if (record.error !== undefined) throw record.error;
   return undefined;
-}
-
-/** The inverse of a pending update, from the rows that it has replaced on this device. */
-export function pendingInverse<A extends AppDefinition>(
-  state: SpaceState<A>, entry: LogEntry,
-): KnownInverse | undefined {
-  const { runner, layers } = state;
-  const { execution: { effects, outcome }, rank } = entry;
-  if (!isInvertible(state, entry, outcome)) throw impossible(state, outcome);
-  const before = effects.map(({ table, key }) => layers.overlay.rowBelow(table, key, rank));
-  const others = layers.neighbours?.done(layers, entry);
-  const rowsWith = rowsAt(runner.app, entry, layers.overlay.readerAt(rank));
-  return runner.inverse(entry, { outcome, effects, before, rowsWith, others });
-}
-
-/** If the rows are of a newer version of the app, an inverse would erase their new fields. */
-export const isInvertible = <A extends AppDefinition>(
-  { migrations }: SpaceState<A>, { parsed }: LogEntry, { kind }: FinalOutcome,
-): boolean => kind !== 'rejected' && !migrations.isBehind
-  && parsed?.kind === 'ready' && parsed.definition.inverse !== undefined;
-
-function impossible<A extends AppDefinition>(
-  { migrations }: SpaceState<A>, outcome: FinalOutcome | undefined,
-): OxbowError {
-  if (outcome?.kind === 'rejected') {
-    const problem = `The update was refused (${outcome.code}), so there is nothing to undo.`;
-    return new OxbowError('undo-rejected', problem);
-  }
-  if (migrations.isBehind) {
-    return new OxbowError('app-outdated', 'Cannot undo this update: its rows are of a newer version of the app.');
-  }
-  return new OxbowError(
-    'undo-unknown',
-    withCure(
-      'Cannot undo this update.',
-      explain('It has no inverse, needs rows that this device lacks, is too old, or was undone.'),
-    ),
-  );
 }
