@@ -168,6 +168,25 @@ describe('an update over several spaces', () => {
     expect([bob.money('home/ann'), bob.money('home/bob')]).toEqual([7, 13]);
   });
 
+  it('is shown together if the device has dropped the rows of one space while the commits were under way', () => {
+    const { server, devices: [ann, bob] } = world({ ann: ['ann'], bob: ['ann', 'bob'] });
+    if (ann === undefined || bob === undefined) throw new Error('two devices were made');
+    ann.open('home/ann').mutate('give', { to: 'home/bob', amount: 1 }, 1);
+    settle(server, [ann, bob]);
+    ann.open('home/ann').mutate('give', { to: 'home/bob', amount: 3 }, 2);
+    settle(server, [ann]);
+    const dropped = bob.open('home/bob');
+    dropped.dropRows();
+
+    const shown = new Set<string>();
+    const look = (): void => void shown.add(`${bob.money('home/ann')} ${dropped.isLoaded ? bob.money('home/bob') : 'loading'}`);
+    bob.open('home/ann').subscribe(look);
+    dropped.subscribe(look);
+    settle(server, [ann, bob]);
+    shown.delete('9 loading');
+    expect(shown).toEqual(new Set(['6 14']));
+  });
+
   it('invites a person to only one of two meetings at the same hour, and tells the other author why', () => {
     const { server, devices } = world({ ann: ['ann', 'cal'], bob: ['bob', 'cal'], cal: ['cal'] });
     const [ann, bob, cal] = devices;

@@ -231,7 +231,10 @@ export class SyncLink {
       // A commit waits only briefly for its parts in other spaces, so these skip the queue.
       if (talk && this.#queued.has(space)) this.#open(talk.space);
       const isSilent = talk?.isSilent === true && (talk.retryAtMs ?? 0) > this.#nowMs;
-      return isSilent ? undefined : talk?.space.replica.csn;
+      if (talk === undefined || isSilent) return undefined;
+      // A space whose rows were dropped remembers its last number, but has none of the commits.
+      const { isDropped, csn } = talk.space.replica.insides.state;
+      return isDropped ? 0 : csn;
     }, this.#exchanges);
   }
 

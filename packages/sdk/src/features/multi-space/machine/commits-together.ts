@@ -52,7 +52,8 @@ export class CommitsTogether implements Together {
     if (queue === undefined) this.#queues.set(message.space, [held]);
     else queue.push(held);
     // If the first message of a queue still waits, those after it must wait, too.
-    return queue === undefined || isAwaited ? this.#take(this.#whole(now)) : [];
+    const mayMove = queue === undefined || isAwaited || this.#uselessCount(message.space) > 0;
+    return mayMove ? this.#take(this.#whole(now)) : [];
   }
 
   /** Returns the messages that have waited for too long, and those that waited only for them. */
@@ -72,8 +73,9 @@ export class CommitsTogether implements Together {
         [space, this.#reached(space, count)]));
       for (const [space, queue] of this.#queues) {
         const count = counts.get(space) ?? 0;
-        const lacking = queue.slice(0, count).findIndex(({ message, sinceMs }) =>
-          now < sinceMs + partsWaitMs &&
+        const useless = this.#uselessCount(space);
+        const lacking = queue.slice(0, count).findIndex(({ message, sinceMs }, index) =>
+          index >= useless && now < sinceMs + partsWaitMs &&
           !entriesOf(message).every((entry) => this.#lackedBy(entry)
             .every(([other, csn]) => (reached.get(other) ?? 0) >= csn)));
         if (lacking < 0) continue;
@@ -102,6 +104,17 @@ export class CommitsTogether implements Together {
       if (isUsed) csn = Math.max(csn, reachedBy(message));
     }
     return csn;
+  }
+
+  /**
+   * How many messages at the front of the queue follow a gap, as they do if the space has dropped
+   * its rows. They show nothing, so they must not hold up the rows that come behind them.
+   */
+  #uselessCount(space: SpaceId): number {
+    const nextCsn = (this.#csnOf(space) ?? Infinity) + 1;
+    const queue = this.#queues.get(space) ?? [];
+    const useful = queue.findIndex(({ message }) => (entriesOf(message)[0]?.csn ?? 0) <= nextCsn);
+    return useful < 0 ? queue.length : useful;
   }
 
   /** The commits of the same update in other spaces that have not arrived yet. */
