@@ -54,6 +54,8 @@ export class Devices {
   readonly #stores = new Map<string, ProgramDisk>();
   /** A tab that wakes takes itself for the leader tab until it hears of this one. */
   readonly #newestLeaderTab = new Map<string, DeviceGroupHost>();
+  /** For each deputy and space, the last commit from before a restart that preceded its naming. */
+  readonly #withoutImages = new Map<string, Map<string, number>>();
   #isSound = false;
 
   constructor(setting: Setting, swarm: Serverless) {
@@ -120,6 +122,8 @@ export class Devices {
   #look(device: string, group: DeviceGroupHost, host: ReplicaHost): void {
     if (!group.isLeaderTab || this.#newestLeaderTab.get(device) !== group) return;
     this.views.look(device, group, host.machine);
+    if (group.succession.isDeputy) this.#noteMissingImages(device, host);
+    else if (group.record !== undefined) this.#withoutImages.delete(device);
     if (group.record === undefined && host.machine.identity.profile.isVerified) {
       throw new Violation('a store that a primary has welcomed knows its group', device);
     }
@@ -128,11 +132,23 @@ export class Devices {
     else this.#withKey.add(device);
   }
 
+  /** An ordinary member has before-images only in memory, so it may lack them when it is named. */
+  #noteMissingImages(device: string, { machine }: ReplicaHost): void {
+    const csns = this.#withoutImages.get(device) ?? new Map<string, number>();
+    this.#withoutImages.set(device, csns);
+    for (const [space, { replica }] of machine.spaces) {
+      if (csns.has(space)) continue;
+      const last = replica.insides.state.kept.since(0).findLast(({ before }) => before === undefined);
+      csns.set(space, last?.entry.csn ?? 0);
+    }
+  }
+
   /** Call this with whatever a replica gives to `onReport`. */
   reported(process: Process, { code, message }: OxbowError): void {
     const page = this.#pages.get(process);
     if (code !== 'update-kept-in-part' || page === undefined) return;
-    this.histories.warned(page.device, { message, isDeputy: page.group.succession.isDeputy });
+    const withoutImages = this.#withoutImages.get(page.device) ?? new Map<string, number>();
+    this.histories.warned(page.device, { message, isDeputy: page.group.succession.isDeputy, withoutImages });
   }
 
   /** The page has crashed, or the user has left it. */

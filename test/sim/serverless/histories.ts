@@ -25,6 +25,8 @@ interface Warning {
   readonly message: string;
   /** False for a primary that has lost its database, and has saved no before-images. */
   readonly isDeputy: boolean;
+  /** For each space, the last commit whose before-images were gone when the deputy was named. */
+  readonly withoutImages: ReadonlyMap<string, number>;
 }
 
 export const ONE_PRIMARY = 'one history has one primary';
@@ -74,14 +76,16 @@ export class Histories {
 
   /**
    * A history may begin with half of an update only if its primary has reported that, and could not
-   * take it back. A deputy can take back the commits that it keeps, which begin at `firstOf`.
+   * take it back. A deputy can take back the commits that it keeps, which begin at `firstOf`, unless
+   * it has restarted between getting them and becoming the deputy.
    */
   #mustBeWhole(primary: string, truths: ReadonlyMap<string, Truth>, firstOf: (space: string) => number): void {
     const warnings = this.#warnings.get(primary) ?? [];
     this.#warnings.delete(primary);
     for (const { space, csn, other } of new Parts(truths).halves()) {
       const warning = warnings.find(({ message }) => message.includes(`in '${space}' whose writes to '${other}'`));
-      if (warning === undefined || (warning.isDeputy && csn >= firstOf(space))) {
+      const hasImages = csn >= firstOf(space) && csn > (warning?.withoutImages.get(space) ?? 0);
+      if (warning === undefined || (warning.isDeputy && hasImages)) {
         const how = warning === undefined ? 'in silence' : 'although it could take that back';
         throw new Violation(ATOMIC, `${primary} keeps ${space} ${csn} without its part in ${other}, ${how}`);
       }
