@@ -78,6 +78,16 @@ describe('the beginning of a history', () => {
     expect([headsOf(spaces), halves]).toEqual([[9, 2, 3], [{ kept: A, lacking: B }]]);
   });
 
+  it('takes back a later half update, although it lacks the earlier rows of the first one', () => {
+    const debit = (coins: number): Effect[] => [{ table: 'box', key: 'x', row: { coins } }];
+    const first = commit(5, { parts: { [B]: 3 }, effects: debit(8) });
+    const later = commit(6, { parts: { [B]: 4 }, effects: debit(7) });
+    const a = { ...held(6, [], first, later), beforeOf: (csn: number) => (csn === 6 ? debit(8) : undefined) };
+    const { spaces, halves } = beginningOf(new Map([[A, a], [B, held(2, [])]]));
+    expect([headsOf(spaces), halves]).toEqual([[5, 2], [{ kept: A, lacking: B }]]);
+    expect(spaces.get(A)?.rows).toEqual(debit(8));
+  });
+
   it('keeps the commits that the rows of another space need, and takes back the later ones', () => {
     const b = held(3, [], commit(1, partOf(C, 1)), commit(2, partOf(A, 7)), commit(3, partOf(C, 2)));
     const { spaces, halves } = beginningOf(new Map([[A, held(9, [[B, 2]])], [B, b]]));

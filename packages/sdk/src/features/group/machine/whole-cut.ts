@@ -111,7 +111,7 @@ export function beginningOf(held: ReadonlyMap<SpaceId, HeldSpace>): Beginning {
     const needed: Partner[] = [];
     for (const [space, one] of held) {
       const earlier = takenBackTo(csns.get(space) ?? 0, one.now, one.beforeOf);
-      if (earlier === undefined) needed.push([space, one.now.head.csn]);
+      if (earlier === undefined) needed.push([space, lastWithoutImages(one)]);
       else {
         spaces.set(space, earlier);
         left.set(space, copyFrom(one, earlier));
@@ -129,6 +129,10 @@ export function beginningOf(held: ReadonlyMap<SpaceId, HeldSpace>): Beginning {
     return { spaces, halves };
   }
 }
+
+/** Every commit after this one can be taken back. */
+const lastWithoutImages = ({ now: { entries }, beforeOf }: HeldSpace): number =>
+  entries.findLast(({ csn, effects }) => (beforeOf(csn)?.length ?? 0) < effects.length)?.csn ?? 0;
 
 const copyFrom = ({ history }: HeldSpace, { head: { csn }, entries, rows }: Committed): Copy => ({
   history, csn, entries,
