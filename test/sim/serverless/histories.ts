@@ -76,8 +76,8 @@ export class Histories {
 
   /**
    * A history may begin with half of an update only if its primary has reported that, and could not
-   * take it back. A deputy can take back the commits that it keeps, which begin at `firstOf`, unless
-   * it has restarted between getting them and becoming the deputy.
+   * take it back. A deputy can take back the commits that it keeps, which begin at `firstOf`,
+   * unless it has restarted between getting them and becoming the deputy.
    */
   #mustBeWhole(primary: string, truths: ReadonlyMap<string, Truth>, firstOf: (space: string) => number): void {
     const warnings = this.#warnings.get(primary) ?? [];
