@@ -3,12 +3,12 @@
  * a restore, a failover or a takeover. `Settler.replace` takes these steps in the order in which
  * they stand here. See docs/internals/identity.md.
  */
-import { OUTCOME_TABLE } from '../../model/index.js';
+import { OUTCOME_TABLE, outcomeIn } from '../../model/index.js';
 import {
   byReplica, highest, isRecoveringHistory, ledgerLineOf, realHistory, updateKey,
 } from '../../protocol/index.js';
 import type {
-  CommitEntry, LedgerLine, OxbowError, ReplicaId, Update, UpdateId,
+  CommitEntry, LedgerLine, Outcome, OxbowError, ReplicaId, Update, UpdateId,
 } from '../../protocol/index.js';
 import { isSameOutcome, mayReturn, remarkKey } from '../../protocol/wire/returning.js';
 import type { ReplicaChanges } from '../disk/changes.js';
@@ -260,13 +260,27 @@ export class HistoryChange {
     this.#settler.putConflict(conflictRecord(entry, settled, news));
   }
 
-  /** The user must not be offered to repeat an update that has taken effect after all. */
-  dropRolledBack(isBack: (record: ConflictRecord) => boolean): void {
+  /**
+   * The user must not be offered to repeat an update that has taken effect after all, but still has
+   * to learn if it was not applied as asked. `commit` is set if it has come back with one.
+   */
+  dropRolledBack(isBack: (record: ConflictRecord) => boolean, commit?: CommitEntry): void {
     const { conflicts } = this.#state;
     for (const record of conflicts.list) {
       if (record.outcome.kind !== 'rolled-back' || !isBack(record)) continue;
       conflicts.remove(record.id);
       this.#owner.changes.conflictRemoved(record.id);
+      const outcome = commit?.outcome ?? this.#outcomeInRows(record.id, record.outcome.was);
+      if (outcome?.kind !== 'merged' && outcome?.kind !== 'alternative') continue;
+      const { firstId, lost, seen, ...asked } = record;
+      this.#settler.putConflict({ ...asked, id: commit?.id ?? record.id, outcome });
     }
+  }
+
+  /** The rows lack an outcome that its author has seen, so then it is the one that was `shown`. */
+  #outcomeInRows(id: UpdateId, shown: Outcome): Outcome | undefined {
+    const { ledger, layers: { base } } = this.#state;
+    if (id.seq > ledger.seqOf(id.replica)) return undefined;
+    return outcomeIn(base, id)?.outcome ?? shown;
   }
 }

@@ -10,7 +10,7 @@ import { issuedAnew } from '../../features/tabs/machine/tab-side.js';
 import { committed, foreign, OneSpace, putBy, replicaId } from '../testing/one-space.js';
 import { Primary } from '../testing/primary.js';
 import { shelfApp } from '../testing/shelf-app.js';
-import type { Outcome, UpdateId } from '../../protocol/index.js';
+import type { Outcome, Update, UpdateId } from '../../protocol/index.js';
 import { Ledger } from '../log/ledger.js';
 import { rolledBack } from './rolled-back.js';
 
@@ -70,6 +70,37 @@ test('a lost update leaves the conflicts when a newer backup brings it back', ()
   expect(world.inbox).toEqual([['2', 'rolled-back'], ['3', 'rolled-back']]);
   expect(world.one.space.receiveBase({ ...newer, history: 'newer' }).kind).toBe('ok');
   expect([world.rows, world.inbox]).toEqual([['1', '2'], [['3', 'rolled-back']]]);
+});
+
+/** A full shelf, so that the third item is merged. Returns that update. */
+function mergeOnFullShelf(world: Restored) {
+  for (const id of ['1', '2']) world.put(id);
+  world.one.mutate('place', { ...item('3', 'a'), orElse: [], insist: true });
+  const merged = world.one.space.tentative.at(-1);
+  world.sync();
+  expect(world.inbox).toEqual([['3', 'merged']]);
+  return merged as Update;
+}
+
+test('a merged update is listed as such again when a newer backup brings it back', () => {
+  const world = new Restored();
+  mergeOnFullShelf(world);
+  const newer = world.primary.base();
+  world.restore(2);
+  expect(world.inbox).toEqual([['3', 'rolled-back']]);
+  world.one.space.receiveBase({ ...newer, history: 'newer' });
+  expect(world.inbox).toEqual([['3', 'merged']]);
+});
+
+test.each([
+  ['merged', [['3', 'merged']]],
+  ['applied', []],
+] as const)('a lost update that a peer brings back is a conflict only if it is not applied as asked (%s)', (kind, inbox) => {
+  const world = new Restored();
+  const update = mergeOnFullShelf(world);
+  world.restore(2);
+  world.one.space.receiveCommits(world.primary.history, [committed(3, update, { outcome: { kind } })]);
+  expect(world.inbox).toEqual(inbox);
 });
 
 test('updates that a restored server has lost are listed as conflicts, and are not sent again', () => {
