@@ -5,7 +5,7 @@
  */
 import { updateKey } from '@oxbow/sdk/protocol';
 import { MemoryTabs } from '../../../packages/sdk/src/drivers/testing/memory-tabs.js';
-import { checkRolledBack, rowsAfter, Violation, type Truth } from '../checks/checkers.js';
+import { checkRolledBack, firstIdOf, rowsAfter, Violation, type Truth } from '../checks/checkers.js';
 import type { Customer } from '../checks/service.js';
 import { truthOf, type Part, type Setting } from '../setting.js';
 import type { BrowserSwarm } from '../swarm.js';
@@ -442,12 +442,15 @@ export class Browsers implements Part {
     const leaderTab = this.#open(profile).find(({ isLeaderTab }) => isLeaderTab);
     const listed = leaderTab?.replica(space).conflicts() ?? [];
     const rolledBack = listed.filter(({ outcome }) => outcome.kind === 'rolled-back');
-    const keys = rolledBack.map(({ id, firstId = id }) => updateKey(truth.hasBranches ? firstId : id));
-    for (const key of keys) {
+    const keys = rolledBack.map(({ id, firstId = id, askedAt }) => {
+      const key = updateKey(truth.hasBranches ? firstId : id);
       // The server was restored and has lost this update. Only the user can decide whether it is
-      // still wanted, so the client must not have sent it again by itself.
-      if (asked.has(key)) throw new Violation('an update that a restore removed is not repeated by itself', key);
-    }
+      // still wanted, so the client must not have sent it again by itself. A page that returns from
+      // the cache may bring another update with the same first id, which has another time.
+      const isRepeated = truth.entries.some((one) => firstIdOf(one) === key && (one.body?.at ?? askedAt) === askedAt);
+      if (isRepeated) throw new Violation('an update that a restore removed is not repeated by itself', key);
+      return key;
+    });
     checkRolledBack(truth, new Map(missing.map(([key]) => [key, profile.name])), {
       keys: new Set([...keys, ...profile.dismissed.get(space) ?? []]), counted: profile.forgotten.count,
     });
