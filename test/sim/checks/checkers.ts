@@ -103,6 +103,8 @@ export class Truth {
   hasBranches = false;
   /** The last commit that a primary's disk has kept, if a power failure has taken later ones. */
   csnAfterPowerLoss: number | undefined;
+  /** The last commit whose outcome a new primary may lack, because it had got rows in its place. */
+  csnWithoutOutcomes = 0;
   /** The commits that a forced take-over has kept without their other parts, and has reported. */
   readonly reportedHalves = new Set<number>();
   /** True while an import writes commits, which stand for updates of another history. */

@@ -835,7 +835,9 @@ export class SimProgram implements Viewer, Customer {
         history: replica.head.history,
       });
       if (receipt.outcome.kind === 'unknown') {
-        if (learnsOutcomes(setting.swarm) && !truth.wasErased && !this.#mayBeOfCopy(receipt, space)) {
+        const seenCsn = truth.get(updateKey(receipt.id))?.body?.context.csn ?? Infinity;
+        const mayBeGone = truth.wasErased || seenCsn < truth.csnWithoutOutcomes;
+        if (learnsOutcomes(setting.swarm) && !mayBeGone && !this.#mayBeOfCopy(receipt, space)) {
           throw new Violation('an author learns the outcome of each update', `${updateKey(receipt.id)} at ${this.name}`);
         }
         setting.orders.get(space)?.forgotten(receipt);

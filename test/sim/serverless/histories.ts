@@ -3,6 +3,8 @@
  * that the deputy has, and the former primary may go on with its own. So the histories form a tree,
  * and each has a `Truth` for each space. The other checks see the one that the group ends with.
  */
+import { COVERAGE_KEY } from '@oxbow/sdk/internal';
+import { OUTCOME_TABLE } from '@oxbow/sdk/model';
 import { updateKey, type CommitEntry } from '@oxbow/sdk/protocol';
 import { GROUP_SPACE } from '../../../packages/sdk/src/features/group/roster.js';
 import type { StoredSpace } from '../../../packages/server/src/space/store/state-store.js';
@@ -57,6 +59,7 @@ export class Histories {
       const from = data === undefined ? empty : this.#sourceOf(space, data, primary);
       const truth = from.restoredTo(data?.head.csn ?? 0, history);
       mustKnowAll(truth, data, `${primary}, ${space}`);
+      truth.csnWithoutOutcomes = Math.max(from.csnWithoutOutcomes, data ? csnWithoutOutcomes(data) : 0);
       return [space, truth];
     }));
     this.#mustBeWhole(primary, truths, (space) => stored(space)?.entries[0]?.csn ?? Infinity);
@@ -171,6 +174,13 @@ export class Histories {
       for (const [space, { entries }] of truths) checkNoDoubleBooking(rowsAfter(entries), `${space} in ${history}`);
     }
   }
+}
+
+/** The rows store outcomes only up to a recent commit, so the commits since then are needed too. */
+function csnWithoutOutcomes({ head, entries, rows }: StoredSpace<CommitEntry>): number {
+  const beforeEntries = head.csn - entries.length;
+  const coverage = rows.find(({ table, key }) => table === OUTCOME_TABLE && key === COVERAGE_KEY);
+  return Number(coverage?.row['through'] ?? 0) < beforeEntries ? beforeEntries : 0;
 }
 
 /** A primary would run an update again that its ledger lacks, or its author would repeat it. */
