@@ -169,8 +169,8 @@ export class Devices {
   /**
    * False if the group might lose its key with this device's store, after which nobody could commit
    * again. Only the devices that a newest view names count, because the others delete the key when
-   * they hear of that view. A device that has the key only in memory does not count either, nor does
-   * one that may first hear of an earlier view which has replaced it.
+   * they hear of that view. A device that has the key only in memory does not count either, nor
+   * does one that may first hear of an earlier view which has replaced it.
    */
   mayLoseStore(device: string): boolean {
     if (this.#isSound) return false;
