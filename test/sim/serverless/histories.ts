@@ -12,6 +12,7 @@ import {
   canonical, checkEqualRows, checkNoDoubleBooking, rowsAfter, Truth, Violation, type RowsByTable,
 } from '../checks/checkers.js';
 import { ATOMIC, Parts } from '../checks/parts.js';
+import { spaceId } from '../clients/open-space.js';
 import type { Setting } from '../setting.js';
 
 interface History {
@@ -80,15 +81,18 @@ export class Histories {
   /**
    * A history may begin with half of an update only if its primary has reported that, and could not
    * take it back. A deputy can take back the commits that it keeps, which begin at `firstOf`,
-   * unless it has restarted between getting them and becoming the deputy.
+   * unless it has restarted between getting them and becoming the deputy. It must also keep a space
+   * up to the number that such a commit names there, even if its copy is of another history.
    */
   #mustBeWhole(primary: string, truths: ReadonlyMap<string, Truth>, firstOf: (space: string) => number): void {
     const warnings = this.#warnings.get(primary) ?? [];
     this.#warnings.delete(primary);
     for (const { space, csn, other } of new Parts(truths).halves()) {
       const warning = warnings.find(({ message }) => message.includes(`in '${space}' whose writes to '${other}'`));
-      const hasImages = csn >= firstOf(space) && csn > (warning?.withoutImages.get(space) ?? 0);
-      if (warning === undefined || (warning.isDeputy && hasImages)) {
+      const lastFixedIn = (name: string): number => Math.max(firstOf(name) - 1, warning?.withoutImages.get(name) ?? 0);
+      const isNeeded = [...truths].some(([name, { entries }]) => entries.slice(0, lastFixedIn(name))
+        .some(({ parts, of }) => (of?.space === space ? of.csn : parts?.[spaceId(space)] ?? 0) >= csn));
+      if (warning === undefined || (warning.isDeputy && csn > lastFixedIn(space) && !isNeeded)) {
         const how = warning === undefined ? 'in silence' : 'although it could take that back';
         throw new Violation(ATOMIC, `${primary} keeps ${space} ${csn} without its part in ${other}, ${how}`);
       }
