@@ -28,7 +28,7 @@ import type { Random } from '../world/random.js';
 import { Turmoil } from '../world/turmoil.js';
 import { Process } from '../world/world.js';
 import type { KeepSwarm } from './draw.js';
-import { findStranded, updatesIn } from './stranded.js';
+import { findStranded, keyOf, updatesIn, withFollowers } from './stranded.js';
 import { Worker } from './worker.js';
 
 const WRITING_MS = 7_000;
@@ -98,7 +98,7 @@ export class KeepWorld {
     const { world, network } = this.#setting;
     const random = this.#random;
     const written = [...this.#disks.values()].flatMap((disk) => disk.written);
-    const stranded = findStranded(this.#setting, this.#files, written);
+    const strandedBefore = findStranded(this.#setting, this.#files, written);
     for (const client of clients) network.partition(client, true);
     network.cutWhere(() => true, 'the scene of the field workers begins');
     const colleague = new Worker('colleague', this.#setting);
@@ -128,12 +128,14 @@ export class KeepWorld {
     colleague.crash();
 
     this.#bringBack(nodes, left);
+    const stranded = withFollowers(this.#setting, this.#files, strandedBefore);
     const isStranded = (file: Uint8Array): boolean => {
       const updates = updatesIn(file);
       return updates.length > 0 && updates.every(({ key }) => stranded.has(key));
     };
     this.#await('kept files are deleted when they are settled', () => this.#files.every(isStranded));
-    const uncommitted = lacking((space, id) => truthOf(this.#setting, space).csnByUpdate.has(updateKey(id)));
+    const uncommitted = lacking((space, id) =>
+      truthOf(this.#setting, space).csnByUpdate.has(updateKey(id)) || stranded.has(keyOf(space, id)));
     if (uncommitted !== '') throw new Violation('an update that W nodes have kept is committed', uncommitted);
     network.healAll();
   }

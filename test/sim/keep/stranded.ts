@@ -14,7 +14,7 @@ interface Kept {
   readonly update: Update;
 }
 
-const keyOf = (space: string, id: UpdateId): string => `${updateKey(id)} of ${space}`;
+export const keyOf = (space: string, id: UpdateId): string => `${updateKey(id)} of ${space}`;
 
 export function updatesIn(bytes: Uint8Array): readonly Kept[] {
   const { space, file } = decodeStoredFile(Buffer.from(bytes).toString());
@@ -32,28 +32,42 @@ export function updatesIn(bytes: Uint8Array): readonly Kept[] {
 export function findStranded(
   setting: Setting, files: readonly Uint8Array[], written: readonly Uint8Array[],
 ): ReadonlySet<string> {
-  const stranded = new Set<string>();
-  if (files.length === 0) return stranded;
+  if (files.length === 0) return new Set();
   const everKept = new Set(written.flatMap(updatesIn).map(({ key }) => key));
-  const isCommitted = (space: string, id: UpdateId): boolean =>
-    truthOf(setting, space).csnByUpdate.has(updateKey(id));
   const isLost = (space: string, id: UpdateId): boolean =>
-    !isCommitted(space, id) && !everKept.has(keyOf(space, id));
+    !isCommitted(setting, space, id) && !everKept.has(keyOf(space, id));
+  const orphans = pendingIn(setting, files)
+    .filter(({ update }) => predecessorsOf(update).some((one) => isLost(one.space, one)));
+  return withFollowers(setting, files, new Set(orphans.map(({ key }) => key)));
+}
 
-  const mustWait = ({ space, update: { id, context, order } }: Kept): boolean => {
-    const follows = (order?.follows ?? []).filter(({ standing }) => standing === undefined);
+/** Adds the updates in `files` that must wait for a stranded one, because their authors saw it. */
+export function withFollowers(
+  setting: Setting, files: readonly Uint8Array[], known: ReadonlySet<string>,
+): ReadonlySet<string> {
+  const stranded = new Set(known);
+  const mustWait = ({ space, update }: Kept): boolean => {
     const buildsOn = [
-      { replica: id.replica, seq: id.seq - 1 },
-      ...byReplica(context.vector).map(([replica, seq]) => ({ replica, seq })),
+      { replica: update.id.replica, seq: update.id.seq - 1 },
+      ...byReplica(update.context.vector).map(([replica, seq]) => ({ replica, seq })),
     ];
-    return follows.some((one) => isLost(one.space, one) || stranded.has(keyOf(one.space, one)))
+    return predecessorsOf(update).some((one) => stranded.has(keyOf(one.space, one)))
       || buildsOn.some((one) => stranded.has(keyOf(space, one)));
   };
 
-  const pending = files.flatMap(updatesIn).filter(({ space, update }) => !isCommitted(space, update.id));
+  const pending = pendingIn(setting, files);
   for (;;) {
     const found = pending.filter((one) => !stranded.has(one.key) && mustWait(one));
     if (found.length === 0) return stranded;
     for (const { key } of found) stranded.add(key);
   }
 }
+
+const isCommitted = (setting: Setting, space: string, id: UpdateId): boolean =>
+  truthOf(setting, space).csnByUpdate.has(updateKey(id));
+
+const pendingIn = (setting: Setting, files: readonly Uint8Array[]): readonly Kept[] =>
+  files.flatMap(updatesIn).filter(({ space, update }) => !isCommitted(setting, space, update.id));
+
+const predecessorsOf = ({ order }: Update): NonNullable<Update['order']>['follows'] =>
+  (order?.follows ?? []).filter(({ standing }) => standing === undefined);
