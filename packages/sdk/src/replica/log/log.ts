@@ -296,6 +296,8 @@ export class TentativeLog {
   readonly #renamed = new Map<string, readonly LogEntry[]>();
   /** The undos, by the ids of the updates that they undo. */
   readonly #undos = new Map<string, readonly LogEntry[]>();
+  /** For each replica, the highest number that an update in the log may build on. */
+  readonly #seenSeqs = new Map<ReplicaId, number>();
   /** Updates that may be passed on, ordered by `arrival`. */
   #outbox = new EntryList<LogEntry>();
   #arrivals = 0;
@@ -369,6 +371,15 @@ export class TentativeLog {
   reissuesOf(id: UpdateId): readonly LogEntry[] {
     // Each commit asks, and most logs have no reissues, so they need not build the key.
     return this.#renamed.size === 0 ? [] : this.#renamed.get(updateKey(id)) ?? [];
+  }
+
+  noteSeen(id: UpdateId): void {
+    if (!this.wasSeen(id)) this.#seenSeqs.set(id.replica, id.seq);
+  }
+
+  /** True if the author of an update in the log may have seen this one. */
+  wasSeen({ replica, seq }: UpdateId): boolean {
+    return seq <= (this.#seenSeqs.get(replica) ?? 0);
   }
 
   /** The updates that undo this one, in stamp order. */
@@ -674,7 +685,8 @@ export class TentativeLog {
 
   /** Must be called when the entry comes into the log, and when it leaves. */
   #noteNames(entry: LogEntry): void {
-    const { formerly, needs } = entry.update;
+    const { formerly, needs, context } = entry.update;
+    for (const [replica, seq] of byReplica(context.vector)) this.noteSeen({ replica, seq });
     if (formerly !== undefined) listUnder(this.#renamed, formerly, entry);
     if (needs?.undoes !== undefined) listUnder(this.#undos, needs.undoes, entry);
   }
