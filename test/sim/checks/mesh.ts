@@ -201,6 +201,10 @@ export function namesRetiredReplica(
   });
 }
 
+/** Peers refuse an update from before a deletion, which its author shows until it is rejected. */
+export const hasUpdateFromBeforeDeletion = ({ insides: { state } }: SpaceReplica<typeof app>): boolean =>
+  state.layers.log.entries.some(({ own, update: { context: { csn } } }) => own && csn > 0 && csn < state.deletedCsn);
+
 /**
  * The pending updates that a replica shows as `dependency-unknown`, and that need an update whose
  * commit it has skipped or dropped. The manual allows that until the server decides.
