@@ -277,7 +277,7 @@ export class HistoryChange {
     }
   }
 
-  /** The rows lack an outcome that its author has seen, so then it is the one that was `shown`. */
+  /** The server deletes a stored outcome once its author has seen it, so `shown` stands in. */
   #outcomeInRows(id: UpdateId, shown: Outcome): Outcome | undefined {
     const { ledger, layers: { base } } = this.#state;
     if (id.seq > ledger.seqOf(id.replica)) return undefined;
