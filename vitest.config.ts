@@ -28,17 +28,17 @@ const exclude = [
  */
 const last = [
   'test/**/*.{netns,containers}.long.test.ts',
-  'test/cluster/{busy,released,throttled}.long.test.ts', 'test/released/{accounts,merged,regrouping}.long.test.ts',
+  'test/servers/cluster/{busy,released,throttled}.long.test.ts', 'test/product/released/{accounts,merged,regrouping}.long.test.ts',
 ];
 const inBrowsers = [
-  'test/e2e/**/*.test.ts', 'test/released/*.browser.test.ts', 'test/install/{creating,demo,releases}*.test.ts',
-  'test/docs/frameworks.long.test.ts',
+  'test/product/e2e/**/*.test.ts', 'test/product/released/*.browser.test.ts', 'test/product/install/{creating,demo,releases}*.test.ts',
+  'test/product/docs/frameworks.long.test.ts',
 ];
 /** With a slash between braces, the search for files would go through the whole repository. */
 const everywhere = (name: string): string[] =>
   ['packages/*/src', 'packages/examples/*/src', 'test'].map((folder) => `${folder}/**/${name}`);
 const long = everywhere('*.long.test.ts');
-const simulated = ['test/{sim,planted}/**/*.test.ts'];
+const simulated = ['test/shared/{sim,planted}/**/*.test.ts'];
 /**
  * Code without timers and I/O. Its tests must leave the globals as they found them. Fuzzers do not:
  * once an array has got a property `constructor`, V8 is slow with all arrays of the process.
@@ -47,7 +47,7 @@ const pure = [
   'packages/sdk/src/{protocol,model/{define,rows,values},replica,features/*/machine}/**/!(*fuzz).test.ts',
   'packages/server/src/{paxos,log,time,transactions,snapshots,space,cluster,clients,group}/**/!(*fuzz).test.ts',
   'packages/examples/calendar/src/{ics,time}/**/*.test.ts',
-  'test/checkers/*.test.ts',
+  'test/shared/checkers/*.test.ts',
 ];
 const inRoot = (path: string): URL => new URL(path, import.meta.url);
 
@@ -79,7 +79,7 @@ function variablesOfFuzzers(): Record<string, string> {
 class SlowFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const sorted = await super.sort(files);
-    const ranks = [/\/(sweep|(ways|rest)(\.s3)?|installing)\.long\./u, /\/test\/(sim|ways|cluster)\/|\.long\./u, /./u];
+    const ranks = [/\/(sweep|(ways|rest)(\.s3)?|installing)\.long\./u, /\/test\/\w+\/(sim|ways|cluster)\/|\.long\./u, /./u];
     const rankOf = ({ moduleId }: TestSpecification): number => ranks.findIndex((rank) => rank.test(moduleId));
     return sorted.sort((a, b) => rankOf(a) - rankOf(b));
   }
@@ -99,7 +99,7 @@ export default defineConfig({
   test: {
     pool: 'forks',
     execArgv: [OPTIMIZING_LATE, COLLECTING_LATE],
-    // test/released/builds.ts reads this.
+    // test/product/released/builds.ts reads this.
     env: { OXBOW_OLD_PROGRAMS: isOfGate(set) ? 'few' : 'all' },
     silent: 'passed-only',
     testTimeout: 300_000,
@@ -111,12 +111,12 @@ export default defineConfig({
     fsModuleCache: true,
     // These are bundles with the whole SDK, which Vitest would need seconds to transform. On a busy
     // machine, that is longer than the dev loop waits for a test's backend.
-    server: { deps: { external: [/\/oxbow-dev-[^/]+\/backend\.mjs$/u, /\/test\/released\/\w+\/client\.mjs$/u] } },
+    server: { deps: { external: [/\/oxbow-dev-[^/]+\/backend\.mjs$/u, /\/test\/product\/released\/\w+\/client\.mjs$/u] } },
     setupFiles: ['test/setup.ts'],
     globalSetup: ['scripts/build-for-tests.mjs', 'test/start-postgres.ts'],
     sequence: { sequencer: SlowFirst },
     projects: [
-      // These files share their processes, and so the thread of test/sim/bundled.ts.
+      // These files share their processes, and so the thread of test/shared/sim/bundled.ts.
       { extends: true, test: { name: 'simulation', include: simulated, exclude, isolate: false, ...computing } },
       {
         extends: true,

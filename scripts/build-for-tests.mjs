@@ -4,8 +4,8 @@ import { existsSync } from 'node:fs';
 import { build, buildPackages } from './build.mjs';
 
 /** These tests run from the sources alone, so they need not wait for a build. */
-const FROM_SOURCE = /\/(packages\/(sdk|examples)\/|packages\/server\/src\/(?!cli\/|backup\/)|test\/checkers\/).*(?<!\.long)\.test\.ts$|\/test\/(sim|planted)\//u;
-const WITH_CALENDAR = /\/test\/(e2e|install)\/|\.long\.test\.ts$/u;
+const FROM_SOURCE = /\/(packages\/(sdk|examples)\/|packages\/server\/src\/(?!cli\/|backup\/)|test\/shared\/checkers\/).*(?<!\.long)\.test\.ts$|\/test\/shared\/(sim|planted)\//u;
+const WITH_CALENDAR = /\/test\/product\/(e2e|install)\/|\.long\.test\.ts$/u;
 const CALENDAR = new URL('../packages/examples/calendar/dist-app/app.js', import.meta.url);
 
 /** @param {import('vitest/node').TestProject} project */

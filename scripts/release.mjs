@@ -105,7 +105,7 @@ async function release(version) {
   npm('pack', '--silent', '--pack-destination', PACKED, ...PUBLISHED.flatMap((place) => ['-w', place]));
 
   const commit = git('rev-parse', '--short=8', 'HEAD');
-  console.log(`The packages are in ${PACKED}, and the fixtures in test/released/${commit}.`);
+  console.log(`The packages are in ${PACKED}, and the fixtures in test/product/released/${commit}.`);
   console.log('Nothing was published. CONTRIBUTING.md lists the remaining steps under "Make a release".');
 }
 

@@ -1,5 +1,5 @@
 // Runs a TypeScript program of this repository without a build: node scripts/run.mjs
-// test/sim/cli.ts -- args
+// test/shared/sim/cli.ts -- args
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { ensureInstalled } from './setup.mjs';

@@ -10,30 +10,30 @@ import { globSync } from 'tinyglobby';
 /** On two slow cores, these and the short tests take most of the time that CI allows. */
 export const LONG_IN_GATE: readonly string[] = [
   // Every seed.
-  'test/sim/**/*.long.test.ts',
+  'test/shared/sim/**/*.long.test.ts',
   // Released data, except where whole clusters of processes must start for each release.
-  'test/released/{cafe.postgres,files,group,office,rights,schema.postgres,shop.postgres,yard}.long.test.ts',
+  'test/product/released/{cafe.postgres,files,group,office,rights,schema.postgres,shop.postgres,yard}.long.test.ts',
   // Every kind of server.
-  'test/ways/{ways,ways.s3}.long.test.ts',
+  'test/servers/ways/{ways,ways.s3}.long.test.ts',
   // Servers that are killed, and programs that pretend to be nodes.
-  'test/{spaces/killed,cluster/faults,groups/primary}.long.test.ts',
+  'test/*/{spaces/killed,cluster/faults,groups/primary}.long.test.ts',
   'packages/server/src/{cli/kill,drivers/node-links/node-links}.long.test.ts',
   // Restarts with a small heap.
-  'test/cluster/old-spaces.postgres.long.test.ts',
+  'test/servers/cluster/old-spaces.postgres.long.test.ts',
   // A PostgreSQL that crashes or fails over.
-  'test/postgres/{faults.postgres,take-over.postgres,failover.patroni}.long.test.ts',
+  'test/servers/postgres/{faults.postgres,take-over.postgres,failover.patroni}.long.test.ts',
   // The user's own database and files.
-  'test/mirror/{faults,harm,releases,twin}.postgres.long.test.ts',
-  'test/{files/device,peers/photos}.long.test.ts',
+  'test/features/mirror/{faults,harm,releases,twin}.postgres.long.test.ts',
+  'test/features/{files/device,peers/photos}.long.test.ts',
   'packages/server/src/cli/files/{files,files.s3}.long.test.ts',
   // Restores and updates.
-  'test/spaces/forgetting.long.test.ts',
-  'test/{set-back/set-back,cluster/upgrade}.long.test.ts',
+  'test/features/spaces/forgetting.long.test.ts',
+  'test/servers/{set-back/set-back,cluster/upgrade}.long.test.ts',
   'packages/server/src/engine/postgres/backup/moving.postgres.long.test.ts',
   // Tabs, full disks and uploaded scripts in real browsers.
-  'test/e2e/{tabs.browser,phone.browser,durability,served-files.browser}.long.test.ts',
+  'test/product/e2e/{tabs.browser,phone.browser,durability,served-files.browser}.long.test.ts',
   // The calendar's main path in a browser.
-  'test/e2e/calendar.long.test.ts',
+  'test/product/e2e/calendar.long.test.ts',
 ];
 
 /** `npm test` runs these briefly, except for long tests. They touch each part of the product. */
@@ -43,13 +43,13 @@ export const QUICK: readonly string[] = [
   'packages/server/src/{paxos,log,time,transactions,snapshots,space,cluster,clients,group,files}/**/*.test.ts',
   // The SDK's host and drivers, and each feature.
   'packages/sdk/src/{open-replica,drivers/storage/storage-file,react/hooks}.test.ts',
-  'test/{backends/jobs,calls/mutations,files/spaces,groups/groups,import/import,keep/keep,peers/peers}.test.ts',
-  'test/{presence/clients,queries/queries,reports/reports,spaces/workspaces,text/plain}.test.ts',
+  'test/*/{backends/jobs,calls/mutations,files/spaces,groups/groups,import/import,keep/keep,peers/peers}.test.ts',
+  'test/features/{presence/clients,queries/queries,reports/reports,spaces/workspaces,text/plain}.test.ts',
   // Each way to run a server.
   'packages/server/src/{app-tests/test-server,cli/cli,host/create-server,host/on-database.postgres}.test.ts',
-  'test/ways/ways.test.ts',
+  'test/servers/ways/ways.test.ts',
   // A few seeds, the data of a release, the calendar in Chromium, and the links of the manual.
-  'test/{sim/short,released/released,e2e/first-booking,docs/pages,house/sharing}.test.ts',
+  'test/*/{sim/short,released/released,e2e/first-booking,docs/pages,house/sharing}.test.ts',
 ];
 
 /** The files that sharing-processes.txt lists. */
@@ -61,9 +61,9 @@ export const SHARING: readonly string[] = readFileSync(new URL('sharing-processe
  * the extended set runs them again with those of all releases.
  */
 export const WITH_OLD_PROGRAMS: readonly string[] = [
-  'test/released/{accounts,cafe,depot,lab,large,office,released,wiki,yard}.test.ts',
-  'test/released/{cafe.postgres,files,group,office,rights,shop.postgres,yard}.long.test.ts',
-  'test/set-back/set-back.long.test.ts',
+  'test/product/released/{accounts,cafe,depot,lab,large,office,released,wiki,yard}.test.ts',
+  'test/product/released/{cafe.postgres,files,group,office,rights,shop.postgres,yard}.long.test.ts',
+  'test/servers/set-back/set-back.long.test.ts',
 ];
 
 /**
@@ -76,28 +76,28 @@ export const FUZZERS: readonly string[] = [
   'packages/sdk/src/replica/disk/{paged-table,text-page}.test.ts',
   'packages/server/src/{group/fuzz,log/wal/scan,paxos/codec/codec,snapshots/state-transfer}.test.ts',
   'packages/examples/calendar/src/ics/{read,series,write}.test.ts',
-  'test/fuzz/socket.test.ts',
+  'test/servers/fuzz/socket.test.ts',
 ];
 
 /** The long tests that spend their time in other people's tools. */
 export const TOOLS: readonly string[] = [
-  'test/{calls,check,deploy,dev,frameworks,monitoring,phones,platforms}/*.long.test.ts',
-  'test/install/{creating,installing,monorepo}.long.test.ts',
+  'test/*/{calls,check,deploy,dev,frameworks,monitoring,phones,platforms}/*.long.test.ts',
+  'test/product/install/{creating,installing,monorepo}.long.test.ts',
   'test/**/*.nginx.long.test.ts',
-  'test/e2e/{dev-loop,site}.long.test.ts',
+  'test/product/e2e/{dev-loop,site}.long.test.ts',
 ];
 
 /** The long tests of the example apps, the starter and the manual. */
 export const EXAMPLES: readonly string[] = [
-  'test/e2e/{by-hand,calendar-*,cluster-demo,fast-changes.browser,forms.browser,framework-examples,inspections,inspector,recipes}.long.test.ts',
-  'test/install/{creating.postgres,demo,quick-start,releases,tutorial}.long.test.ts',
-  'test/docs/*.long.test.ts',
+  'test/product/e2e/{by-hand,calendar-*,cluster-demo,fast-changes.browser,forms.browser,framework-examples,inspections,inspector,recipes}.long.test.ts',
+  'test/product/install/{creating.postgres,demo,quick-start,releases,tutorial}.long.test.ts',
+  'test/product/docs/*.long.test.ts',
 ];
 
 /** `faults` has all long tests that no list names, so a new file cannot be forgotten. */
 export const PARTS = ['faults', 'tools', 'examples', 'planted'] as const;
 
-const PLANTED = ['test/planted/*.long.test.ts'];
+const PLANTED = ['test/shared/planted/*.long.test.ts'];
 const PLANTED_PIECES = Array.from({ length: 12 }, (_, index) => `planted/${index + 1}`);
 
 /**
@@ -106,33 +106,33 @@ const PLANTED_PIECES = Array.from({ length: 12 }, (_, index) => `planted/${index
  */
 const PATTERNS_OF_PIECES: Readonly<Record<string, readonly string[]>> = {
   'faults/old-programs': WITH_OLD_PROGRAMS,
-  'faults/releases': ['test/released/**', 'test/cluster/released.*'],
-  'faults/ways': ['test/ways/rest.*'],
-  'faults/http-postgres': ['test/ways/over-http.s3.*'],
-  'faults/http-cluster': ['test/ways/over-http-cluster.*'],
-  'faults/http': ['test/{ways,network}/**'],
-  'faults/mirror': ['test/mirror/**'],
-  'faults/engines': ['test/e2e/{compression,files,late-parts,left-pages,restart,text}.browser.*'],
-  'faults/browsers': ['test/e2e/*.browser.*'],
-  'faults/pages': ['test/e2e/**'],
+  'faults/releases': ['test/product/released/**', 'test/servers/cluster/released.*'],
+  'faults/ways': ['test/servers/ways/rest.*'],
+  'faults/http-postgres': ['test/servers/ways/over-http.s3.*'],
+  'faults/http-cluster': ['test/servers/ways/over-http-cluster.*'],
+  'faults/http': ['test/*/{ways,network}/**'],
+  'faults/mirror': ['test/features/mirror/**'],
+  'faults/engines': ['test/product/e2e/{compression,files,late-parts,left-pages,restart,text}.browser.*'],
+  'faults/browsers': ['test/product/e2e/*.browser.*'],
+  'faults/pages': ['test/product/e2e/**'],
   'faults/postgres': ['**/*.postgres.*'],
   'faults/partitions': ['packages/server/src/{host,resharding}/**'],
-  'faults/cluster': ['test/{cluster,keep}/**'],
+  'faults/cluster': ['test/servers/{cluster,keep}/**'],
   'faults/disks': ['packages/**'],
-  'faults/peers': ['test/{groups,peers,files}/**'],
+  'faults/peers': ['test/features/{groups,peers,files}/**'],
   'faults/other': ['**'],
   'tools/fuzzers': FUZZERS,
-  'tools/packages': ['test/install/**'],
-  'tools/systemd': ['test/deploy/*.systemd.*'],
-  'tools/deploy': ['test/{deploy,monitoring}/**'],
-  'tools/platforms': ['test/{phones,platforms}/**'],
+  'tools/packages': ['test/product/install/**'],
+  'tools/systemd': ['test/servers/deploy/*.systemd.*'],
+  'tools/deploy': ['test/servers/{deploy,monitoring}/**'],
+  'tools/platforms': ['test/product/{phones,platforms}/**'],
   'tools/other': ['**'],
-  'examples/calendar-sync': ['test/e2e/calendar-{demo,engines,group,installed,nearby,office,restored}.*'],
-  'examples/calendar-board': ['test/e2e/calendar-{board,drag,month,series}.*'],
-  'examples/calendar': ['test/e2e/calendar-*'],
-  'examples/frameworks': ['test/{e2e/framework-examples,docs/frameworks}.*'],
-  'examples/starter': ['test/install/**'],
-  'examples/manual': ['test/docs/**'],
+  'examples/calendar-sync': ['test/product/e2e/calendar-{demo,engines,group,installed,nearby,office,restored}.*'],
+  'examples/calendar-board': ['test/product/e2e/calendar-{board,drag,month,series}.*'],
+  'examples/calendar': ['test/product/e2e/calendar-*'],
+  'examples/frameworks': ['test/product/{e2e/framework-examples,docs/frameworks}.*'],
+  'examples/starter': ['test/product/install/**'],
+  'examples/manual': ['test/product/docs/**'],
   'examples/other': ['**'],
 };
 
@@ -151,7 +151,7 @@ export function plantedBugsOf<T>(set: string, bugs: readonly T[]): readonly T[] 
 
 const find = (patterns: readonly string[], ignore: readonly string[] = []): string[] => globSync(patterns, {
   cwd: fileURLToPath(new URL('..', import.meta.url)),
-  // The starter's own tests run in the app that test/install makes from it.
+  // The starter's own tests run in the app that test/product/install makes from it.
   ignore: ['**/{node_modules,dist}/**', 'packages/create-oxbow/template/**', ...ignore],
 }).sort();
 
@@ -162,10 +162,10 @@ export function filesOf(set: string): string[] {
   switch (set) {
     case 'quick': return find(QUICK, long);
     case 'gate': return [...find(everyTest, long), ...find(LONG_IN_GATE)];
-    case 'simulation': return find(['test/sim/**/*.test.ts']);
-    case 'ways': return filesOf('gate').filter((file) => file.startsWith('test/ways/'));
-    case 'long': return find(LONG_IN_GATE, ['test/{sim,ways}/**']);
-    case 'short': return find(everyTest, [...long, 'test/{sim,ways}/**']);
+    case 'simulation': return find(['test/shared/sim/**/*.test.ts']);
+    case 'ways': return filesOf('gate').filter((file) => file.startsWith('test/servers/ways/'));
+    case 'long': return find(LONG_IN_GATE, ['test/*/{sim,ways}/**']);
+    case 'short': return find(everyTest, [...long, 'test/*/{sim,ways}/**']);
     case 'faults': return [...find(long, [...LONG_IN_GATE, ...TOOLS, ...EXAMPLES, ...PLANTED]), ...find(WITH_OLD_PROGRAMS)];
     case 'tools': return find([...TOOLS, ...FUZZERS]);
     case 'examples': return find(EXAMPLES);

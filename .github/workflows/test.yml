@@ -21,7 +21,7 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-latest, macos-latest, windows-latest]
-        command: [npm test, npm test -- test/platforms/smoke.long.test.ts]
+        command: [npm test, npm test -- test/product/platforms/smoke.long.test.ts]
         include:
           - { os: ubuntu-latest, command: npm run check }
           - { os: ubuntu-latest, command: npm run sim -- --seeds 1..60 }

@@ -30,7 +30,7 @@ export default defineConfig({
   srcDir: 'pages',
   outDir: 'dist',
   head: [['link', { rel: 'icon', href: 'data:,' }]],
-  // test/e2e/site.long.test.ts follows all links. VitePress takes those to plain texts for dead.
+  // test/product/e2e/site.long.test.ts follows all links. VitePress takes those to plain texts for dead.
   ignoreDeadLinks: [/\.txt$/],
   markdown: {
     // The anchors of GitHub, so that links work in the repository, too.

@@ -8,7 +8,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { restoreData } from './backup-data.js';
 import { saveBackup, verifyBackup } from './backup-file.js';
 
-const RELEASED = join(import.meta.dirname, '../../../../test/released/a0870e5/node.backup');
+const RELEASED = join(import.meta.dirname, '../../../../test/product/released/a0870e5/node.backup');
 const PLAIN = fs.readFileSync(RELEASED);
 const COMPRESSED = gzipSync(PLAIN);
 

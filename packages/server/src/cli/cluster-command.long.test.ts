@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { freePort } from '../../../../test/bench/free-ports.js';
+import { freePort } from '../../../../test/shared/bench/free-ports.js';
 import { runCommand, startServer, type ServerProcess } from './testing/server-process.js';
 
 let folder = '';

@@ -1,5 +1,5 @@
 /**
- * Each kind of app code that does not end, on a real server. test/ways has mutations on all ways.
+ * Each kind of app code that does not end, on a real server. test/servers/ways has mutations on all ways.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { memory, openReplica } from '@oxbow/sdk';
 import { server } from '@oxbow/sdk/node';
-import { freePort } from '../../../../test/bench/free-ports.js';
+import { freePort } from '../../../../test/shared/bench/free-ports.js';
 import { backupCommand, restoreCommand } from '../cli/backup.js';
 import { silentLogger } from '../drivers/process/log.js';
 import { app } from '../drivers/testing/test-app.js';

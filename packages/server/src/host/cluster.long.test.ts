@@ -5,7 +5,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { freePorts } from '../../../../test/bench/free-ports.js';
+import { freePorts } from '../../../../test/shared/bench/free-ports.js';
 import { backupCommand } from '../cli/backup.js';
 import { restoreData } from '../backup/backup-data.js';
 import { verifyBackup } from '../backup/backup-file.js';

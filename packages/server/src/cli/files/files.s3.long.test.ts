@@ -1,8 +1,8 @@
 /** Files in a real S3 store. All its tests are in one file, because it takes seconds to start. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { LinkProxy } from '../../../../../test/cluster/link-proxy.js';
-import { copyData } from '../../../../../test/stage/copy-data.js';
+import { LinkProxy } from '../../../../../test/servers/cluster/link-proxy.js';
+import { copyData } from '../../../../../test/shared/stage/copy-data.js';
 import { inParallel } from '../../backup/in-parallel.js';
 import { S3Bucket } from '../../drivers/files/s3-bucket.js';
 import { resolveS3, type S3Options } from '../../drivers/files/s3-options.js';

@@ -4,9 +4,9 @@ import { createConnection, createServer, type Server, type Socket } from 'node:n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
-import { freePort } from '../../../../../test/bench/free-ports.js';
+import { freePort } from '../../../../../test/shared/bench/free-ports.js';
 import { bytesFrom, randomFor } from '../../../../../test/chance.js';
-import type { Random } from '../../../../../test/sim/world/random.js';
+import type { Random } from '../../../../../test/shared/sim/world/random.js';
 import { nodeChannels } from '../../cluster/node-links.js';
 import { bufferedBytes, listen, nodeLinksLaws, stopped, type LinksBench, type LinksEnd } from '../../cluster/testing/node-links-laws.js';
 import type { Logger } from '../process/log.js';

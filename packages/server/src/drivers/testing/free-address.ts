@@ -1,3 +1,3 @@
-import { freePort } from '../../../../../test/bench/free-ports.js';
+import { freePort } from '../../../../../test/shared/bench/free-ports.js';
 
 export const freeAddress = async (): Promise<string> => `127.0.0.1:${await freePort()}`;

@@ -1,4 +1,4 @@
-/** Queries as a client may send them, turn by turn. test/queries has real devices. */
+/** Queries as a client may send them, turn by turn. test/features/queries has real devices. */
 import { describe, expect, it } from 'vitest';
 import {
   decodeAnswer, decodeQueryValue, encodeQuery, encodeUnquery, encodeValue, kindOf,

@@ -1,4 +1,4 @@
-/** Tasks as a client may send them, whatever the heads said. test/reports has whole reports. */
+/** Tasks as a client may send them, whatever the heads said. test/features/reports has whole reports. */
 import { describe, expect, it } from 'vitest';
 import { report } from '@oxbow/sdk/backend';
 import { TASKS_PER_LINK_MAX } from '@oxbow/sdk/protocol';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { CommitEntry } from '@oxbow/sdk/protocol';
-import { freePorts } from '../../../../../test/bench/free-ports.js';
+import { freePorts } from '../../../../../test/shared/bench/free-ports.js';
 import { saveBackup } from '../../backup/backup-file.js';
 import { adminTokenOf } from '../../admin/admin-http.js';
 import type { SpaceFigures } from '../../backup/space-figures.js';

@@ -16,7 +16,7 @@
  * When b is deleted, its *heir* c takes over the opening of the inner list. The row of b keeps its
  * *remains*, so that an undo or the words of another person can bring b back, and reset c to 3.
  *
- * These invariants hold after each operation (test/text/checked-rows.ts):
+ * These invariants hold after each operation (test/features/text/checked-rows.ts):
  *
  * 1. No row leaves the chain or changes its place in it.
  * 2. A marker, or its remains, has a row of its own, without marks.

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import {
   CreateBucketCommand, paginateListObjectsV2, PutObjectCommand, S3Client,
 } from '@aws-sdk/client-s3';
-import { freePorts } from '../../../../../../test/bench/free-ports.js';
+import { freePorts } from '../../../../../../test/shared/bench/free-ports.js';
 import { PrivateFolder, type Daemon } from '../../../engine/postgres/testing/private-folder.js';
 import type { S3Options } from '../s3-options.js';
 

@@ -6,7 +6,7 @@ import { PassThrough } from 'node:stream';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
 import { memory, openReplica, type Replica } from '@oxbow/sdk';
 import { server } from '@oxbow/sdk/node';
-import { freePort } from '../../../../../../test/bench/free-ports.js';
+import { freePort } from '../../../../../../test/shared/bench/free-ports.js';
 import { backupData, restoreData, withStoppedStore } from '../../../backup/backup-data.js';
 import { backupBytes, saveBackup } from '../../../backup/backup-file.js';
 import { pastWanted, type PastWanted } from '../../../backup/past-state.js';
@@ -28,7 +28,7 @@ import { restoreDatabase } from './restore.js';
 const TAKEN_AT = '2026-01-02T03:04:05.006Z';
 const TOKEN = 'a-token-of-more-than-thirty-two-characters';
 const WAIT = { timeout: 20_000, interval: 20 };
-const RELEASED = join(import.meta.dirname, '../../../../../../test/released');
+const RELEASED = join(import.meta.dirname, '../../../../../../test/product/released');
 
 let postgres: SharedPostgres;
 let folder = '';

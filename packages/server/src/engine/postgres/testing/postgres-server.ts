@@ -9,7 +9,7 @@ import { existsSync, mkdirSync, mkdtempSync, realpathSync, renameSync, rmSync } 
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import pg from 'pg';
-import { freePort } from '../../../../../../test/bench/free-ports.js';
+import { freePort } from '../../../../../../test/shared/bench/free-ports.js';
 import type { TestCertificate } from '../../../drivers/testing/test-certificates.js';
 import { PrivateFolder, programPath, run, type Daemon } from './private-folder.js';
 

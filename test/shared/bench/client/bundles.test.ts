@@ -1,0 +1,35 @@
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect, onTestFinished, test } from 'vitest';
+import limits from '../../../../scripts/size-limits.json' with { type: 'json' };
+import { Bundles, pageScript, weightsOf } from './bundles.js';
+
+test('a first page stays within its size limit', async () => {
+  const bundles = new Bundles(fileURLToPath(new URL('../../../../node_modules', import.meta.url)));
+  expect((await bundles.weights('oxbow')).gzip_kib).toBeLessThanOrEqual(limits['a first page']);
+});
+
+test('the README states the weight of its own example, to within 2 KiB', async () => {
+  const readme = readFileSync(new URL('../../../../README.md', import.meta.url), 'utf8');
+  const [, stated] = /The example above loads about\s(\d+) KiB/.exec(readme) ?? [];
+  const example = "export { defineApp, defineClient, mutation, table } from '@oxbow/sdk';";
+  const weights = await weightsOf(example, fileURLToPath(new URL('../../../../node_modules', import.meta.url)));
+  expect(Math.abs(weights.gzip_kib - Number(stated)), `it has ${weights.gzip_kib} KiB`).toBeLessThan(2);
+});
+
+test('a page and its libraries share the fetched copy of a package that the repository has too', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'oxbow-bundles-'));
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  const modules = join(folder, 'node_modules');
+  const packages = { yjs: "export const Doc = 'fetched';", store: "export { Doc } from 'yjs';" };
+  for (const [name, code] of Object.entries(packages)) {
+    mkdirSync(join(modules, name), { recursive: true });
+    writeFileSync(join(modules, name, 'index.js'), code);
+  }
+  const page = "export { Doc as ofPage } from 'yjs'; export { Doc as ofStore } from 'store';";
+  const script = await pageScript(page, fileURLToPath(new URL('.', import.meta.url)), modules);
+  const exported = await import(`data:text/javascript;base64,${Buffer.from(script).toString('base64')}`);
+  expect([exported.ofPage, exported.ofStore]).toEqual(['fetched', 'fetched']);
+});

@@ -1,0 +1,22 @@
+/** Lets a benchmark run the SDK of another commit beside that of this checkout. */
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import type { Plugin } from 'esbuild';
+
+const root = fileURLToPath(new URL('../../../', import.meta.url));
+
+/** Unpacks the SDK's source at that commit into a new folder, and makes a bundle use it. */
+export function sdkOf(commit: string, folder: string): Plugin {
+  mkdirSync(folder);
+  const input = execFileSync('git', ['archive', commit, 'packages/sdk', 'tsconfig.base.json'], { cwd: root, maxBuffer: Infinity });
+  execFileSync('tar', ['-x'], { cwd: folder, input });
+  const sdk = join(folder, 'packages/sdk');
+  const { exports } = JSON.parse(readFileSync(join(sdk, 'package.json'), 'utf8'));
+  return {
+    name: 'earlier SDK',
+    setup: (build) => build.onResolve({ filter: /^@oxbow\/sdk($|\/)/ }, ({ path }) =>
+      ({ path: join(sdk, exports[path.replace('@oxbow/sdk', '.')].types['oxbow-source']) })),
+  };
+}

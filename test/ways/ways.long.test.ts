@@ -1,5 +1,0 @@
-/** For one way or topic: `npx vitest run test/ways/ways.long -t 'on partitions damage'`. */
-import { suite } from './suite.js';
-import { ways } from './ways.js';
-
-for (const way of ways) if (way.isQuick !== true && way.database === undefined) suite(way);
