@@ -19,7 +19,7 @@ const rooms = (folder, names, ground = '^$', source = 'packages/sdk/src') => nam
 const serverRooms = (folder, names) => rooms(folder, names, undefined, 'packages/server/src');
 
 const sdkFolders = [
-  'protocol', 'model', 'replica', 'drivers', 'host', 'api', 'features', 'parts', '.', 'bindings', '(react|vue|svelte|tanstack|inspector)',
+  'protocol', 'model', 'replica', 'drivers', 'host', 'api', 'features', 'parts', 'entries', '.', 'bindings', '(react|vue|svelte|tanstack|inspector)',
 ];
 
 const serverFolders = [
@@ -82,7 +82,7 @@ module.exports = {
       // `oxbow mirror init` prints the SQL that the backend expects.
       name: 'mirror-command-adds-only-the-mirror', severity: 'error',
       from: { path: '^packages/server/src/cli/mirror/', pathNot: test },
-      to: { path: beyondTheServer, pathNot: '^packages/sdk/src/mirror\\.ts$' },
+      to: { path: beyondTheServer, pathNot: '^packages/sdk/src/entries/mirror\\.ts$' },
     },
     {
       // It implements an interface of `group()`, on a `Storage`.
@@ -104,7 +104,7 @@ module.exports = {
     {
       name: 'examples-use-package-entries', severity: 'error',
       from: { path: '^packages/examples/' },
-      to: { path: '^packages/(sdk|server)/src/(?!(index|node|peers|group|pairing|in-page/index|app-tests/index|files|backend|workspaces|watch|search|order|undo|pages|offline|text|text-codemirror|text-prosemirror|queries|calls|react/use-query|react/use-text|react/index|tanstack/index|inspector/index)\\.ts)' },
+      to: { path: '^packages/(sdk|server)/src/(?!(index|node|entries/[^/]+|in-page/index|app-tests/index|react/use-query|react/use-text|react/index|tanstack/index|inspector/index)\\.ts)' },
     },
     { name: 'pure-has-no-node', severity: 'error', from: { path: pure, pathNot: test }, to: { dependencyTypes: ['core'] } },
     { name: 'sources-never-import-tests', severity: 'error', from: { path: '^packages/', pathNot: test }, to: { path: `^test/|${test}` } },

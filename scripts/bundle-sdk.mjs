@@ -35,7 +35,7 @@ export function bundleSdk() {
   // esbuild makes a file for each set of entries that reach the same modules. So that the core is
   // not cut into many files, each entry is wrapped in a module that reaches all of it.
   const entryPoints = entryNames().map((name) => {
-    const wrapper = join(sdk, 'dist/entries', `${name.replaceAll('/', '-')}.js`);
+    const wrapper = join(sdk, 'dist/wrappers', `${name.replaceAll('/', '-')}.js`);
     writeIfChanged(wrapper, `export * from '../../src/${name}.js';\nexport {} from '../../src/index.js';\n`);
     return { in: wrapper, out: name };
   });

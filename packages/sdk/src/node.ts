@@ -10,7 +10,7 @@ import type { Transport } from './drivers/transport/transport.js';
 import { keysFile } from './features/peers/drivers/keys-file.js';
 import type { Peers } from './features/peers/peers.js';
 import { loaded } from './host/on-demand.js';
-import type { IceServer } from './peers.js';
+import type { IceServer } from './entries/peers.js';
 import { errorMessage, OxbowError } from './protocol/index.js';
 
 export * from './index.js';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { takeSnapshot, withLateUpdates } from '../../../packages/sdk/src/features/peers/machine/snapshot/taking.js';
-import type { PeerSnapshot, SnapshotOptions } from '../../../packages/sdk/src/peers.js';
+import type { PeerSnapshot, SnapshotOptions } from '../../../packages/sdk/src/entries/peers.js';
 import { World, type Member } from './world.js';
 
 /** Members that are connected one after the other. */

@@ -9,7 +9,7 @@ const chromium = chromiumFor('cached pages');
 const STALLS = 0;
 
 test.runIf(chromium)('the closest cached route stands in for a failing server, but never for another user', async () => {
-  const script = await bundleForPage(new URL('../../../packages/sdk/src/pages.ts', import.meta.url));
+  const script = await bundleForPage(new URL('../../../packages/sdk/src/entries/pages.ts', import.meta.url));
   let status = 200;
   const web = createServer(({ url }, response) => {
     if (url === '/pages.js') response.setHeader('content-type', 'text/javascript').end(script);

@@ -4,7 +4,7 @@ import { systemClock } from '../drivers/system-clock.js';
 import { memoryTransport } from '../drivers/transport/transport-memory.js';
 import { TestServer } from '../host/testing/test-server.js';
 import { defineApp, memory, mutation, openReplica, table, unchecked, type Receipt, type Space } from '../index.js';
-import { watch } from '../watch.js';
+import { watch } from '../entries/watch.js';
 
 const dinner = () => ({ id: 'e', title: 'Dinner', guests: ['ann'], at: new Date(0) });
 type Event = ReturnType<typeof dinner>;

@@ -12,7 +12,7 @@ import type { Replica } from '../api/replica.js';
 import type { PendingUpdate, Space } from '../api/space.js';
 import type { Client } from '../client.js';
 import { followUrl } from '../features/files/follow-url.js';
-import type { Files } from '../files.js';
+import type { Files } from '../entries/files.js';
 import { sameResult, type AppDefinition, type PresenceIn } from '../model/index.js';
 import type { ViewOptions } from '../replica/space/space.js';
 import { acrossStore, originalOf, RenderedNames, type Names } from './across-store.js';

@@ -3,7 +3,7 @@ import type { Presence } from '../api/presence.js';
 import type { Receipt } from '../api/receipt.js';
 import { FINAL } from '../features/files/follow-url.js';
 import type { UndoneStep, UndoStack } from '../features/undo/undo-stack.js';
-import type { FileState, Files } from '../files.js';
+import type { FileState, Files } from '../entries/files.js';
 import type { AppDefinition } from '../model/index.js';
 import { NEVER, NOTHING, storeOf, unlessClosed, type Store } from './store.js';
 

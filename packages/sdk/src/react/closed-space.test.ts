@@ -3,7 +3,7 @@
 import { createElement } from 'react';
 import { expect, it, onTestFinished } from 'vitest';
 import * as z from 'zod';
-import { files } from '../files.js';
+import { files } from '../entries/files.js';
 import { defineApp, memory, mutation, openReplica, table, unchecked, type Space } from '../index.js';
 import {
   useAcross, useConflicts, useFile, useHealth, useLive, usePending, usePresence, useRight,

@@ -2,7 +2,7 @@
 import { createElement, StrictMode } from 'react';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { memory } from '../drivers/storage/storage-memory.js';
-import { files } from '../files.js';
+import { files } from '../entries/files.js';
 import { openReplica } from '../open-replica.js';
 import { shelfApp } from '../replica/testing/shelf-app.js';
 import { useFile } from './index.js';

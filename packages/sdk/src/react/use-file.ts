@@ -1,7 +1,7 @@
 /** `useFile`. */
 import { useEffect, useMemo, useState } from 'react';
 import { followUrl } from '../features/files/follow-url.js';
-import type { Files } from '../files.js';
+import type { Files } from '../entries/files.js';
 import type { AppDefinition } from '../model/index.js';
 import { fileStore, type ShownFile } from '../bindings/state-stores.js';
 import { useStore } from './use-store.js';

@@ -2,7 +2,7 @@
 import { createElement, StrictMode } from 'react';
 import { expect, it, onTestFinished } from 'vitest';
 import { defineApp, memory, openReplica } from '../index.js';
-import { textMutation, textOf, textTable, type SharedText } from '../text.js';
+import { textMutation, textOf, textTable, type SharedText } from '../entries/text.js';
 import { useText } from './use-text.js';
 import { newPage, probe } from './testing/page.js';
 

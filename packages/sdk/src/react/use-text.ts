@@ -2,8 +2,8 @@
 import { useEffect, useInsertionEffect, useMemo, useState } from 'react';
 import type { Space } from '../api/space.js';
 import type { AppDefinition, PresenceOf } from '../model/index.js';
-import { openText } from '../text.js';
-import type { CursorOptions, OpenTextOptions, SharedText, TextMutationName } from '../text.js';
+import { openText } from '../entries/text.js';
+import type { CursorOptions, OpenTextOptions, SharedText, TextMutationName } from '../entries/text.js';
 import { useOpened, type Opening } from './opened.js';
 import { NOTHING, unlessClosed } from '../bindings/store.js';
 

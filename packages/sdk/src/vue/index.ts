@@ -26,7 +26,7 @@ import type { RefusalOptions, Refusals } from '../features/forms/refusals.js';
 import type { QueryState } from '../features/queries/machine/live-query.js';
 import type { WithQueryArgs } from '../features/queries/query-call.js';
 import type { UndoStack } from '../features/undo/undo-stack.js';
-import type { Files } from '../files.js';
+import type { Files } from '../entries/files.js';
 import type { QueryArgs, QueryName, QueryValue } from '../model/define/query.js';
 import type { AcrossTx, AppDefinition, PresenceIn, ReadTx } from '../model/index.js';
 import type { Value } from '../protocol/index.js';

@@ -6,7 +6,7 @@ import { byReplica, decodePeerMessage, updateKey, type ReplicaId } from '@oxbow/
 import type { PeerMachine } from '../../../../packages/sdk/src/features/peers/machine/peer-machine.js';
 import { takeSnapshot } from '../../../../packages/sdk/src/features/peers/machine/snapshot/taking.js';
 import type { ExtendedHost } from '../../../../packages/sdk/src/host/host-config.js';
-import type { PeerSnapshot } from '../../../../packages/sdk/src/peers.js';
+import type { PeerSnapshot } from '../../../../packages/sdk/src/entries/peers.js';
 import { decodeNote } from '../../../../packages/sdk/src/protocol/wire/snapshot-note.js';
 import { readSpace } from '../../../../packages/sdk/src/replica/disk/layout-reading.js';
 import type { ReplicaMachine } from '../../../../packages/sdk/src/replica/machine.js';

@@ -1,6 +1,6 @@
 import { describe, expect, expectTypeOf, it, onTestFinished } from 'vitest';
 import { systemClock } from '../../drivers/system-clock.js';
-import { clashingFields, editOf, tryMutate, unsavedEdits, type Edit } from '../../forms.js';
+import { clashingFields, editOf, tryMutate, unsavedEdits, type Edit } from '../../entries/forms.js';
 import { TestServer } from '../../host/testing/test-server.js';
 import {
   defineApp, memory, memoryTransport, mutation, openReplica, reject, table, unchecked,

@@ -5,7 +5,7 @@ import { runs } from '../../../../../test/chance.js';
 import { systemClock } from '../../drivers/system-clock.js';
 import { TestServer } from '../../host/testing/test-server.js';
 import { defineApp, memory, memoryTransport, mutation, openReplica, table, unchecked } from '../../index.js';
-import { firstRank, neighboursOf, place, type Placement } from '../../order.js';
+import { firstRank, neighboursOf, place, type Placement } from '../../entries/order.js';
 import { isRank } from './machine/rank.js';
 
 interface Card { readonly id: string; readonly column: string; readonly rank: string }

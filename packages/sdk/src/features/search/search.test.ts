@@ -5,7 +5,7 @@ import {
 import { Hits, runQuery, Tables, type IndexHit, type Reader } from '../../model/index.js';
 import { Chance } from '../../model/rows/chance.js';
 import { BLOCK_CHARS } from '../../model/words/word-index.js';
-import { prepareSearch, ranked, snippet, type SnippetOptions } from '../../search.js';
+import { prepareSearch, ranked, snippet, type SnippetOptions } from '../../entries/search.js';
 
 interface Page { readonly id: string; readonly title: string; readonly body?: string; readonly site?: string }
 

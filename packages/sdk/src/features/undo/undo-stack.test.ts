@@ -6,7 +6,7 @@ import { defineApp, memory, memoryTransport, mutation, openReplica, table, unche
 import { needsMax, undosMax } from '../../protocol/data/limits.js';
 import { useUndo } from '../../react/index.js';
 import { newPage, probe, settled } from '../../react/testing/page.js';
-import { undoStack } from '../../undo.js';
+import { undoStack } from '../../entries/undo.js';
 
 const app = defineApp({
   name: 'names', version: 1,

@@ -1,5 +1,5 @@
 /** The storage for native apps, and for programs that use SQLite already. */
-export { sqlite } from './drivers/sqlite/storage-sqlite.js';
+export { sqlite } from '../drivers/sqlite/storage-sqlite.js';
 export type {
   CapacitorDatabase, ExpoDatabase, SqliteDatabase, SyncDatabase,
-} from './drivers/sqlite/connection.js';
+} from '../drivers/sqlite/connection.js';

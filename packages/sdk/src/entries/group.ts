@@ -1,14 +1,14 @@
 /** Lets devices share spaces without any server: `@oxbow/sdk/group`. */
-import { Group, type GroupOptions } from './features/group/group.js';
+import { Group, type GroupOptions } from '../features/group/group.js';
 
-export type { InviteOptions } from './features/group/admission.js';
-export type { Group, GroupOptions } from './features/group/group.js';
-export type { GroupState } from './features/group/group-state.js';
+export type { InviteOptions } from '../features/group/admission.js';
+export type { Group, GroupOptions } from '../features/group/group.js';
+export type { GroupState } from '../features/group/group-state.js';
 export type {
   PrimaryCode, PrimaryServer, PrimaryStore, ServeEvents, ServeOptions, SpaceImage, SpaceRights,
-} from './features/group/primary-code.js';
-export type { GroupMember } from './features/group/roster.js';
-export type { TakeOverOptions } from './features/group/take-over.js';
+} from '../features/group/primary-code.js';
+export type { GroupMember } from '../features/group/roster.js';
+export type { TakeOverOptions } from '../features/group/take-over.js';
 
 /**
  * Lets devices share spaces without any server. One device, the *primary*, runs the server's code

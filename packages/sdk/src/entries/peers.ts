@@ -1,22 +1,22 @@
 /** Lets replicas sync with each other while the server is away: `@oxbow/sdk/peers`. */
-import type { NewConnection, RtcConnection } from './features/peers/drivers/rtc-link.js';
-import { indexedDbKeys } from './features/peers/drivers/keys-indexeddb.js';
-import { ReplicaKeys, type KeyStore } from './features/peers/drivers/replica-keys.js';
-import type { Storage } from './drivers/storage/storage.js';
-import { openPeers } from './features/peers/open-peers.js';
-import type { Peers } from './features/peers/peers.js';
-import { OxbowError } from './protocol/index.js';
+import type { NewConnection, RtcConnection } from '../features/peers/drivers/rtc-link.js';
+import { indexedDbKeys } from '../features/peers/drivers/keys-indexeddb.js';
+import { ReplicaKeys, type KeyStore } from '../features/peers/drivers/replica-keys.js';
+import type { Storage } from '../drivers/storage/storage.js';
+import { openPeers } from '../features/peers/open-peers.js';
+import type { Peers } from '../features/peers/peers.js';
+import { OxbowError } from '../protocol/index.js';
 
-export type { KeyStore, ReplicaKey } from './features/peers/drivers/replica-keys.js';
-export type { ConnectedPeers } from './api/connected-peers.js';
-export type { Peers } from './features/peers/peers.js';
-export type { UpdateRange, WhyMissing, WhyWithheld } from './protocol/index.js';
+export type { KeyStore, ReplicaKey } from '../features/peers/drivers/replica-keys.js';
+export type { ConnectedPeers } from '../api/connected-peers.js';
+export type { Peers } from '../features/peers/peers.js';
+export type { UpdateRange, WhyMissing, WhyWithheld } from '../protocol/index.js';
 export type {
   DeviceNote, MissingDevice, PeerSnapshot, SnapshotOptions, SpaceNote,
-} from './replica/links/peer-snapshot.js';
+} from '../replica/links/peer-snapshot.js';
 export type {
   HandOverStage, PeerStatus, VouchRequest, WhyAlone,
-} from './replica/links/peer-status.js';
+} from '../replica/links/peer-status.js';
 
 /** A STUN or TURN server, described like the browser's `RTCIceServer`. */
 export interface IceServer {
