@@ -1,7 +1,7 @@
 /** The allowed directions of imports. They hold for imports of types, too. */
 const pure = '^packages/(sdk/src/(model|protocol|replica|features/[^/]+/machine)|server/src/(paxos|log|time|transactions|snapshots|space|cluster|clients|group|files|keep|calls))/';
 const test = '(\\.test\\.ts|\\.test-d\\.ts|/testing/)';
-const beyondTheServer = '^packages/(sdk/src/(?!(model|protocol)/entry\\.ts|drivers/disk/index\\.ts|(model/(run/guard|several-spaces)|model/internal)\\.ts)|examples/)';
+const beyondTheServer = '^packages/(sdk/src/(?!model/internal\\.ts|drivers/disk/index\\.ts)|examples/)';
 
 /**
  * The rooms of a folder, from the lowest to the highest: a room imports from itself and from those
@@ -93,7 +93,7 @@ module.exports = {
     {
       name: 'paxos-carries-bytes', severity: 'error',
       from: { path: '^packages/server/src/paxos/', pathNot: test },
-      to: { path: '^packages/', pathNot: '^packages/(server/src/paxos/|sdk/src/protocol/)' },
+      to: { path: '^packages/', pathNot: '^packages/(server/src/paxos/|sdk/src/model/internal\\.ts)' },
     },
     {
       // An engine without Paxos runs the same code.

@@ -1,8 +1,8 @@
 /**
  * The seed and the length of all random tests. The seed is a constant, so that two runs on one
  * commit draw the same inputs, and a failure comes from a change and not from luck. Other inputs:
- * `SEED=7 npx vitest run FILE`. The simulation has seeds of its own (test/shared/sim), and the fuzzers in
- * test/sets.ts get a new one whenever they run at length.
+ * `SEED=7 npx vitest run FILE`. The simulation has seeds of its own (test/shared/sim), and the
+ * fuzzers in test/sets.ts get a new one whenever they run at length.
  */
 import { Random } from './shared/sim/world/random.js';
 

@@ -15,7 +15,7 @@ export { createLogger, silentLogger } from './drivers/process/log.js';
 export type { Logger, LoggerOptions } from './drivers/process/log.js';
 export type { Claims, LogLevel } from './clients/outputs.js';
 export type { NodeLimits } from './clients/limits.js';
-export { OxbowError } from '@oxbow/sdk/protocol';
+export { OxbowError } from '@oxbow/sdk/internal';
 export type { Secret, Secrets } from './host/secrets.js';
 export type { ClusterNodeOptions, ClusterOptions } from './engine/embedded/cluster-options.js';
 export type { NodeLabels } from './cluster/node-labels.js';

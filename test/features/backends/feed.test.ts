@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { tabs, type Transport } from '@oxbow/sdk';
 import { coordination, feed, type Change, type FeedCall, type FeedOptions } from '@oxbow/sdk/backend';
-import { defineApp, mutation, table, unchecked, type AppDefinition } from '@oxbow/sdk/model';
+import { defineApp, mutation, table, unchecked, type AppDefinition } from '@oxbow/sdk/internal';
 import { memory, openReplica, server } from '@oxbow/sdk/node';
 import { createServer, silentLogger, type Claims, type OxbowServer } from '@oxbow/server';
 import { afterEach, beforeEach, expect, expectTypeOf, it } from 'vitest';

@@ -1,6 +1,6 @@
 /** An app whose bookings make jobs, for the tests of locks and jobs. */
 import { coordination, enqueue, holds } from '@oxbow/sdk/backend';
-import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/model';
+import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/internal';
 
 export interface Booking {
   readonly id: string;

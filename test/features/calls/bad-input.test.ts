@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import type { Server } from 'node:http';
 import { connect, type AddressInfo, type Socket } from 'node:net';
-import { defineApp, mutation, unchecked } from '@oxbow/sdk/model';
+import { defineApp, mutation, unchecked } from '@oxbow/sdk/internal';
 import { createServer } from '@oxbow/server';
 import express from 'express';
 import * as fc from 'fast-check';

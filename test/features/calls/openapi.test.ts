@@ -1,7 +1,7 @@
 /** The OpenAPI document, checked against its specification and by a client that is made from it. */
 import { join } from 'node:path';
 import { createClient } from '@hey-api/openapi-ts';
-import { defineApp, mutation } from '@oxbow/sdk/model';
+import { defineApp, mutation } from '@oxbow/sdk/internal';
 import { Validator } from '@seriousme/openapi-schema-validator';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { z } from 'zod';

@@ -1,5 +1,5 @@
 /** An app that offers its mutations over HTTP. */
-import { defineApp, mutation, reject, table } from '@oxbow/sdk/model';
+import { defineApp, mutation, reject, table } from '@oxbow/sdk/internal';
 import { query } from '@oxbow/sdk/queries';
 import { z } from 'zod';
 

@@ -1,5 +1,5 @@
 /** An app whose rows name files. */
-import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/model';
+import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/internal';
 
 interface Page {
   readonly id: string;

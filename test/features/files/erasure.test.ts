@@ -1,6 +1,6 @@
 /** What devices do with their files when an operator erases data, with a real server. */
 import { memory, openReplica, server } from '@oxbow/sdk/node';
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import { expect, test } from 'vitest';
 import { album } from './album-app.js';
 import { CHUNK, content, deviceWorld, until } from './device-world.js';

@@ -1,5 +1,5 @@
 /** Thousands of files on one device. */
-import { fileIdOf, type OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import { fileIdOf, type OxbowError, type SpaceId } from '@oxbow/sdk/internal';
 import { expect, test, vi } from 'vitest';
 import { Copies } from '../../../packages/sdk/src/features/files/machine/copies.js';
 import type { Copy, FileOutputs } from '../../../packages/sdk/src/features/files/machine/outputs.js';

@@ -75,7 +75,8 @@ export async function exampleProject(example: Example) {
     for (const name of ['sdk', 'server']) cpSync(`packages/${name}/dist`, join(folder, `node_modules/@oxbow/${name}/dist`), { recursive: true });
     await run(install.replace(/^npm install.*/gm, ''));
   } else {
-    // Installing from git would take the last commit and build it again. test/product/install covers that.
+    // Installing from git would take the last commit and build it again. test/product/install
+    // covers that.
     await run(`npm pack -w packages/sdk -w packages/server --pack-destination '${folder}'`, process.cwd());
     await run(install.replace('git+file:///path/to/clone', './oxbow-*.tgz'));
   }

@@ -1,4 +1,6 @@
-/** `useDraft` and `useRefusals` in React, Vue and Svelte. test/features/forms covers their logic. */
+/**
+ * `useDraft` and `useRefusals` in React, Vue and Svelte. test/features/forms covers their logic.
+ */
 import './page-globals.js';
 import { memory, openReplica } from '@oxbow/sdk';
 import type { Draft } from '@oxbow/sdk/forms';

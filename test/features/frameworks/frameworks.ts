@@ -8,7 +8,7 @@ import type { Across, Client, ConflictOf, ReadTx, Receipt, Replica, Space, Space
 import type { Files } from '@oxbow/sdk/files';
 import type { Draft, Form, RefusalOptions, Refusals } from '@oxbow/sdk/forms';
 import { useDraft, useRefusals } from '@oxbow/sdk/forms/react';
-import type { AppDefinition } from '@oxbow/sdk/model';
+import type { AppDefinition } from '@oxbow/sdk/internal';
 import type { QueryState } from '@oxbow/sdk/queries';
 import { useQuery } from '@oxbow/sdk/queries/react';
 import * as forReact from '@oxbow/sdk/react';

@@ -1,4 +1,7 @@
-/** test/product/e2e/framework-examples.long.test.ts runs the examples, so the guides must not differ. */
+/**
+ * test/product/e2e/framework-examples.long.test.ts runs the examples, so the guides must not
+ * differ.
+ */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { EXAMPLES, filesOf } from './guide.js';

@@ -1,5 +1,5 @@
 /** A deputy gets half of an update from a member that has only one of its two spaces open. */
-import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/model';
+import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/internal';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { INSIDES } from '../../../packages/sdk/src/api/insides.js';
 import { COLLECTIONS, type Done, type Store, type StoreOp } from '../../../packages/sdk/src/drivers/storage/storage.js';

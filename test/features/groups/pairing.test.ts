@@ -1,4 +1,6 @@
-/** Pairs real replicas in one process. The camera and real networks are tested in test/product/e2e. */
+/**
+ * Pairs real replicas in one process. The camera and real networks are tested in test/product/e2e.
+ */
 import { createPairing, type Pairing, type PairingOptions } from '@oxbow/sdk/pairing';
 import { describe, expect, it } from 'vitest';
 import { eventually, newWorld } from './world.js';

@@ -8,7 +8,7 @@
  */
 import { memory, openReplica, tabs, type OxbowError, type Replica, type Space } from '@oxbow/sdk';
 import { group, type Group, type PrimaryCode, type SpaceRights } from '@oxbow/sdk/group';
-import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/model';
+import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/internal';
 import { peers, type KeyStore } from '@oxbow/sdk/peers';
 import { expect, onTestFinished, vi } from 'vitest';
 import { fillable } from '../../../packages/sdk/src/drivers/testing/fillable.js';

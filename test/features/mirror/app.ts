@@ -1,7 +1,7 @@
 /** A shop whose database owns products and stock, and whose devices own orders and their items. */
 import { coordination } from '@oxbow/sdk/backend';
 import { mirrored, type MirrorOptions } from '@oxbow/sdk/mirror';
-import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/model';
+import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/internal';
 import { z } from 'zod';
 
 export interface Order {

@@ -9,7 +9,7 @@ import { fileSliceBytes, fileSlicesMax } from '../../../packages/sdk/src/protoco
 import {
   decodePeerMessage, encodePeerMessage, fileIdOf, isPeerFrame,
   type FileAsk, type FileId, type FileSlice,
-} from '../../../packages/sdk/src/protocol/entry.js';
+} from '../../../packages/sdk/src/protocol/internal.js';
 import type { Claims } from '../../../packages/server/src/clients/outputs.js';
 import { spaceOf } from '../../../packages/server/src/group/testing/test-server.js';
 import { Random } from '../../shared/sim/world/random.js';

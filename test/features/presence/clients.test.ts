@@ -1,6 +1,6 @@
 /** Presence as apps see it, through a server and between peers. */
 import { describe, expect, it } from 'vitest';
-import { presenceLimits } from '../../../packages/sdk/src/protocol/entry.js';
+import { presenceLimits } from '../../../packages/sdk/src/protocol/internal.js';
 import { signablePresence } from '../../../packages/sdk/src/protocol/wire/signable.js';
 import { testApp } from '../../../packages/server/src/group/testing/test-app.js';
 import { spaceOf } from '../../../packages/server/src/group/testing/test-server.js';

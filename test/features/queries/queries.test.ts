@@ -1,4 +1,7 @@
-/** Named queries, with real devices and a real server. test/servers/ways has the other kinds of server. */
+/**
+ * Named queries, with real devices and a real server. test/servers/ways has the other kinds of
+ * server.
+ */
 import { describe, expect, expectTypeOf, it, onTestFinished, vi } from 'vitest';
 import { defineApp, memory, openReplica, tabs, type OxbowError, type Replica } from '@oxbow/sdk';
 import { server } from '@oxbow/sdk/node';

@@ -1,6 +1,6 @@
 /** Accounts between which money moves, with a report over them. Each account is a space. */
 import { report } from '@oxbow/sdk/backend';
-import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/model';
+import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/internal';
 
 export const app = defineApp({
   name: 'ledger',

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, expectTypeOf, it, onTestFinished
 import { z } from 'zod';
 import { defineApp, mutation, table, tabs, unchecked, type Transport } from '@oxbow/sdk';
 import { liveReport, report, runReport, type ReportProgress } from '@oxbow/sdk/backend';
-import type { AppDefinition } from '@oxbow/sdk/model';
+import type { AppDefinition } from '@oxbow/sdk/internal';
 import { memory, openReplica, server } from '@oxbow/sdk/node';
 import { createServer, silentLogger, type OxbowServer } from '@oxbow/server';
 import { MemoryTabs } from '../../../packages/sdk/src/drivers/testing/memory-tabs.js';

@@ -4,7 +4,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { memory, openReplica, server } from '@oxbow/sdk/node';
 import { server as pageServer } from '@oxbow/sdk';
 import { testServer } from '@oxbow/server/testing';
-import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/model';
+import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/internal';
 import { forgetHistory } from '@oxbow/sdk/backend';
 import { WebSocket } from 'ws';
 import { zlibReader } from '../../../packages/sdk/src/drivers/transport/inflate-node.js';

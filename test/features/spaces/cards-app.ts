@@ -1,6 +1,6 @@
 /** An app whose updates build on each other across spaces. */
 import { coordination, enqueue, report } from '@oxbow/sdk/backend';
-import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/model';
+import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/internal';
 import { query } from '@oxbow/sdk/queries';
 import { app as accounts, eurosIn } from '../../servers/cluster/account-app.js';
 

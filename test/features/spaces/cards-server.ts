@@ -1,5 +1,5 @@
 /** The app with cards, as only the server loads it. */
-import { reject, withServerRules } from '@oxbow/sdk/model';
+import { reject, withServerRules } from '@oxbow/sdk/internal';
 import { app } from './cards-app.js';
 
 const MISTAKES: Readonly<Record<string, () => unknown>> = {

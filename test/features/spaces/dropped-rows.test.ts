@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as sdk from '@oxbow/sdk/node';
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import { createServer, silentLogger } from '@oxbow/server';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { membersApp } from '../../../packages/server/src/group/testing/members-app.js';

@@ -1,7 +1,7 @@
 /** Old commits expire on a real server, and `oxbow compact` gives their room back. */
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/model';
+import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/internal';
 import { file, type Replica } from '@oxbow/sdk/node';
 import { expect, test } from 'vitest';
 import { copyData } from '../../shared/stage/copy-data.js';

@@ -1,9 +1,8 @@
 /** Beyond a limit at which Oxbow forgets, the result is still right, or the user is told. */
 import 'fake-indexeddb/auto';
 import { indexedDb, openReplica } from '@oxbow/sdk';
-import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/model';
+import { defineApp, limits, mutation, table, unchecked } from '@oxbow/sdk/internal';
 import { file, memory, memoryTransport, server, type Space } from '@oxbow/sdk/node';
-import { limits } from '@oxbow/sdk/protocol';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
 import { systemClock } from '../../../packages/sdk/src/drivers/system-clock.js';

@@ -3,7 +3,7 @@
  * same day before the other customers exist and among them, and the server's work is counted.
  */
 import { createHash } from 'node:crypto';
-import { defineApp, mutation, unchecked } from '@oxbow/sdk/model';
+import { defineApp, mutation, unchecked } from '@oxbow/sdk/internal';
 import { keepOffline } from '@oxbow/sdk/offline';
 import { defineWorkspaces, workspaceRights, workspaceSpace } from '@oxbow/sdk/workspaces';
 import { expect, onTestFinished, test, vi } from 'vitest';

@@ -1,7 +1,7 @@
 /** Ships releases of an app to a real server, and takes them back. */
 import { defineApp, memory, mutation, table, unchecked, type Receipt } from '@oxbow/sdk/node';
 import { fetchQuery, query } from '@oxbow/sdk/queries';
-import type { Row } from '@oxbow/sdk/protocol';
+import type { Row } from '@oxbow/sdk/internal';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { PATIENT, Stage } from '../../shared/stage/stage.js';

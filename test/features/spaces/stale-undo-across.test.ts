@@ -1,5 +1,5 @@
 /** A change to several spaces that is undone offline, while a teammate edits the same rows. */
-import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/model';
+import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/internal';
 import { restoreOverwritten } from '@oxbow/sdk/undo';
 import { describe, expect, test } from 'vitest';
 import { PATIENT, Stage } from '../../shared/stage/stage.js';

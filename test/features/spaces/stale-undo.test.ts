@@ -1,6 +1,6 @@
 /** A change that is undone offline, while a teammate edits the same rows. */
 import { tabs } from '@oxbow/sdk';
-import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/model';
+import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/internal';
 import { file, memory, type Space } from '@oxbow/sdk/node';
 import { restoreOverwritten, undoStack } from '@oxbow/sdk/undo';
 import { describe, expect, test } from 'vitest';

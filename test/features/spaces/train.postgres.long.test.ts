@@ -3,7 +3,7 @@
  * only makes them take longer. They spend most of their time waiting, and so run side by side.
  */
 import { files } from '@oxbow/sdk/files';
-import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/model';
+import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/internal';
 import { describe, test } from 'vitest';
 import { bytesFrom, randomFor } from '../../chance.js';
 import { TRAIN } from '../../shared/stage/bad-link.js';

@@ -1,7 +1,6 @@
 /** Steps that are larger than what a device or a server remembers are undone whole, or refused. */
-import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/model';
+import { defineApp, limits, mutation, table, unchecked } from '@oxbow/sdk/internal';
 import type { Receipt, Space } from '@oxbow/sdk/node';
-import { limits } from '@oxbow/sdk/protocol';
 import { undoStack } from '@oxbow/sdk/undo';
 import { expect, test } from 'vitest';
 import { runs, seeds } from '../../chance.js';

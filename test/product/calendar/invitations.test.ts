@@ -1,7 +1,8 @@
 /** Runs the calendar's mutations that write to personal calendars, as the server does. */
-import { execute, Tables, type ArgsOf, type MutationName } from '@oxbow/sdk/model';
-import type { Outcome, ReplicaId, SpaceId } from '@oxbow/sdk/protocol';
-import { OtherSpaces } from '@oxbow/sdk/several-spaces';
+import {
+  execute, OtherSpaces, Tables, type ArgsOf, type MutationName, type Outcome, type ReplicaId,
+  type SpaceId,
+} from '@oxbow/sdk/internal';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { calendar } from '../../../packages/examples/calendar/src/app.js';
 import { calendarOf } from '../../../packages/examples/calendar/src/calendar-of.js';

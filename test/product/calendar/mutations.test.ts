@@ -1,6 +1,8 @@
 /** Runs the calendar's mutations and their inverses directly on tables, as the server does. */
-import { execute, inverseOf, parseArgs, Tables, type ArgsOf, type MutationName } from '@oxbow/sdk/model';
-import type { Effect, Outcome, ReplicaId } from '@oxbow/sdk/protocol';
+import {
+  execute, inverseOf, parseArgs, Tables, type ArgsOf, type Effect, type MutationName, type Outcome,
+  type ReplicaId,
+} from '@oxbow/sdk/internal';
 import * as fc from 'fast-check';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { runs } from '../../chance.js';

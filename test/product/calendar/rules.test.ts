@@ -1,6 +1,7 @@
 /**
  * What happens when two people use the calendar at once, through its real session, forms, notices
- * and server, but without a browser. The tests in test/product/e2e check that the page shows such results.
+ * and server, but without a browser. The tests in test/product/e2e check that the page shows such
+ * results.
  */
 // React needs `globalThis.document`, so this file has a process of its own.
 import '../../features/text/dom.js';

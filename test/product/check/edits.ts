@@ -1,6 +1,6 @@
 /** Safe and unsafe edits of a small app, which can be written with any schema library. */
 import { defineApp, mutation, table } from '@oxbow/sdk';
-import type { AppDefinition } from '@oxbow/sdk/model';
+import type { AppDefinition } from '@oxbow/sdk/internal';
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { expect, test } from 'vitest';
 import type { z as Zod } from 'zod';

@@ -1,7 +1,7 @@
 /** `oxbow check` with the other schema libraries, and across an update of Zod. */
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import type { Row } from '@oxbow/sdk/protocol';
+import type { Row } from '@oxbow/sdk/internal';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { rowToStore, Sources } from '../../../packages/sdk/src/model/rows/stored-values.js';

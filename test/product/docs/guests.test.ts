@@ -1,7 +1,7 @@
 /** Runs the code and the advice of docs/features/guests.md against a real server. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { AppDefinition } from '@oxbow/sdk/model';
+import type { AppDefinition } from '@oxbow/sdk/internal';
 import { defineClient, memory, server, type Receipt } from '@oxbow/sdk/node';
 import { expect, onTestFinished, test } from 'vitest';
 import { newProject } from '../dev/project.js';

@@ -1,6 +1,6 @@
 /**
- * Runs the app that docs/build/large-apps.md prints. test/product/install/monorepo.long.test.ts compiles
- * it.
+ * Runs the app that docs/build/large-apps.md prints. test/product/install/monorepo.long.test.ts
+ * compiles it.
  */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';

@@ -10,7 +10,7 @@ import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { mirrorStatus } from '@oxbow/sdk/mirror';
 import { memory, openReplica, server, type App } from '@oxbow/sdk/node';
-import type { AnyTables } from '@oxbow/sdk/model';
+import type { AnyTables } from '@oxbow/sdk/internal';
 import { transformSync } from 'esbuild';
 import pg from 'pg';
 import { afterAll, beforeAll, expect, test, type TestContext } from 'vitest';

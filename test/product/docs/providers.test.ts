@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { runInNewContext } from 'node:vm';
-import type { ReplicaId, SpaceId } from '@oxbow/sdk/protocol';
+import type { ReplicaId, SpaceId } from '@oxbow/sdk/internal';
 import { Command } from 'commander';
 import * as fc from 'fast-check';
 import { SignJWT } from 'jose';

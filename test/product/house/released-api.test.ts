@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import ts from 'typescript';
@@ -28,35 +28,4 @@ test('the API check names each export and member that any release had and that i
     export class Store { close(): void }`);
   addToReleased(folder, later);
   expect(lostSinceRelease(folder, later)).toEqual(['sdk Base.rows', 'sdk Done.rows', 'sdk End.code', 'sdk Store.open', 'sdk gone']);
-});
-
-test('the internal entries export only what was released or is public', () => {
-  const sdk = join(import.meta.dirname, '../../../packages/sdk');
-  const main = join(sdk, 'src/index.ts');
-  const entries = new Map([
-    ['@oxbow/sdk/protocol', join(sdk, 'src/protocol/entry.ts')],
-    ['@oxbow/sdk/model', join(sdk, 'src/model/entry.ts')],
-    ['@oxbow/sdk/several-spaces', join(sdk, 'src/model/several-spaces.ts')],
-  ]);
-  const options = { module: ts.ModuleKind.NodeNext, noLib: true, types: [] };
-  const program = ts.createProgram([main, ...entries.values()], options);
-  const checker = program.getTypeChecker();
-  const released = new Set(readFileSync(join(sdk, 'released-api.txt'), 'utf8').match(/^\S+ \w+/gm));
-
-  function exportsOf(file: string): ts.Symbol[] {
-    const source = program.getSourceFile(file);
-    const module = source && checker.getSymbolAtLocation(source);
-    if (module === undefined) throw new Error(`${file} is not a module.`);
-    return checker.getExportsOfModule(module);
-  }
-  // A renamed export is not new, because its released name is an alias of the same declaration.
-  const declared = (symbol: ts.Symbol): ts.Symbol =>
-    (symbol.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol);
-
-  for (const [entry, file] of entries) {
-    const old = exportsOf(file).filter(({ name }) => released.has(`${entry} ${name}`));
-    const allowed = new Set([...old, ...exportsOf(main)].map(declared));
-    const added = exportsOf(file).filter((symbol) => !allowed.has(declared(symbol)));
-    expect(added.map(({ name }) => name), `Move these from ${entry} to /internal.`).toEqual([]);
-  }
 });

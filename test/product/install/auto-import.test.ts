@@ -77,7 +77,7 @@ describe.each(['preserve', 'nodenext'])('in an app whose `module` is %s', { time
   });
 
   test('a deprecated name keeps its type', async () => {
-    const text = "import { updateKey } from '@oxbow/sdk/protocol';\nupdateKey(7);";
+    const text = "import { updateKey } from '@oxbow/sdk/internal';\nupdateKey(7);";
     expect(await editor.errorsIn(text)).toEqual([expect.stringContaining("parameter of type 'UpdateId'")]);
   });
 });

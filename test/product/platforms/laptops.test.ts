@@ -6,7 +6,7 @@ import { connect, createServer, type AddressInfo } from 'node:net';
 import { networkInterfaces, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { verifyBackup } from '../../../packages/server/src/backup/backup-file.js';
 import { loadSource } from '../../../packages/server/src/cli/loading/load-source.js';
 import { mistakeOf } from '../../../packages/server/src/cli/loading/mistake.js';

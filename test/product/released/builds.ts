@@ -20,7 +20,9 @@ export const isBefore08 = (build: string): boolean => isBefore07(build) || build
 /** For the short tests: they take the older builds only with `npm test -- --all`. */
 export const isInThisRun = (build: string): boolean => isAtLength || build === NEWEST;
 
-/** From the oldest to the newest. test/product/house/sets.test.ts checks that no folder is missing. */
+/**
+ * From the oldest to the newest. test/product/house/sets.test.ts checks that no folder is missing.
+ */
 export const BUILDS_BY_AGE: readonly string[] = [
   'a0870e5', '4166b556', 'c37881b0', '1311e094', 'b80b8e0f', '1de86d7b', 'a936a331', 'a6fa1693', 'a9df5a09',
   '54f7f68c', '3917d552',

@@ -5,7 +5,7 @@
 import { join } from 'node:path';
 import { work } from '@oxbow/sdk/backend';
 import * as mirror from '@oxbow/sdk/mirror';
-import type { AppDefinition } from '@oxbow/sdk/model';
+import type { AppDefinition } from '@oxbow/sdk/internal';
 import * as sdk from '@oxbow/sdk/node';
 import type pg from 'pg';
 import type { ServerOptions } from '../../../packages/server/src/index.js';

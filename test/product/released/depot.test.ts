@@ -6,7 +6,7 @@ import { execFile } from 'node:child_process';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { memory, openReplica, server } from '@oxbow/sdk/node';
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import { describe, expect, test } from 'vitest';
 import { importFile } from '../../../packages/server/src/cli/import/import-file.js';
 import { buildsWith, Scene, WAIT } from './accounts-scene.js';

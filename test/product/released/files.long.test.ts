@@ -6,7 +6,7 @@ import { basename, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import type * as sdk from '@oxbow/sdk/node';
-import type { Effect } from '@oxbow/sdk/protocol';
+import type { Effect } from '@oxbow/sdk/internal';
 import { describe, test, vi } from 'vitest';
 import { cutFile, FileClient, ticketOf } from '../../../packages/server/src/drivers/testing/file-client.js';
 import { RawClient } from '../../../packages/server/src/drivers/testing/raw-client.js';

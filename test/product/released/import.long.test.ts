@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import type * as sdk from '@oxbow/sdk/node';
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { giveThrough, importFile } from '../../../packages/server/src/cli/import/import-file.js';
 import { bundledApp } from '../../servers/cluster/bundled-app.js';

@@ -1,6 +1,6 @@
 /** The tests of the data of office-app.ts that start other programs. */
 import { join } from 'node:path';
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import { describe, expect, test } from 'vitest';
 import { importFile } from '../../../packages/server/src/cli/import/import-file.js';
 import { Nodes } from '../../servers/cluster/nodes.js';

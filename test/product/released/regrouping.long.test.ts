@@ -7,7 +7,7 @@ import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { expect, test } from 'vitest';
 import type { PartitionsStatus } from '../../../packages/server/src/cluster/status/partitions-status.js';
 import { SEED } from '../../chance.js';

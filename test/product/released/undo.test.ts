@@ -48,7 +48,7 @@ async function startOlderServer(): Promise<Nodes> {
   const folder = mkdtempSync(join(tmpdir(), 'oxbow-undo-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true, maxRetries: 3 }));
   const app = join(folder, 'app.mjs');
-  const contents = `import * as sdk from '@oxbow/sdk/model';
+  const contents = `import * as sdk from '@oxbow/sdk/internal';
     import { hotelApp } from '../../features/spaces/hotel-app.ts';
     export default hotelApp(sdk);`;
   await build({

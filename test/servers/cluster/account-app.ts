@@ -2,7 +2,7 @@
  * An app with accounts and lists, for tests of updates over several spaces. Each account is a
  * space. Gifts move money from one account to others, so the sum of all money never changes.
  */
-import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/model';
+import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/internal';
 import { append, spacesOf, type AppendArgs, type Found, type List } from '../../shared/checkers/list-workload.js';
 
 interface Purse {

@@ -26,8 +26,8 @@ export async function bundledApp(folder: string, name: keyof typeof SOURCES = 'l
 }
 
 /**
- * Builds one version of the tasks app (test/product/e2e/upgrade-app.ts) into `folder`. The new version
- * replaces the file of the old one, as when an operator installs it.
+ * Builds one version of the tasks app (test/product/e2e/upgrade-app.ts) into `folder`. The new
+ * version replaces the file of the old one, as when an operator installs it.
  */
 export async function bundledVersion(folder: string, version: Version): Promise<string> {
   const outfile = join(folder, 'tasks-app.mjs');

@@ -3,8 +3,8 @@
  * results are checked with the same code as in the simulation. This test finds errors that a
  * simulated disk, network or clock would hide.
  *
- * It runs each fault twice. `OXBOW_FAULT_ROUNDS=300 npx vitest run test/servers/cluster` runs more, and
- * `SEED` changes the random choices in the faults.
+ * It runs each fault twice. `OXBOW_FAULT_ROUNDS=300 npx vitest run test/servers/cluster` runs more,
+ * and `SEED` changes the random choices in the faults.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

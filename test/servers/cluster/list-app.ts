@@ -2,7 +2,7 @@
  * An app with lists that only grow, for tests of a cluster. Each read returns all values that were
  * ever appended. So it is always visible if an append was lost or applied twice.
  */
-import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/model';
+import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/internal';
 
 export interface List {
   readonly id: string;

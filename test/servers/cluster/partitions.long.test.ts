@@ -6,7 +6,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { planTable } from '../../../packages/server/src/cluster/placement/plan.js';
 import { partitionOf } from '../../../packages/server/src/cluster/placement/space-hash.js';

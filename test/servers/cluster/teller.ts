@@ -3,7 +3,7 @@
  * time. It gives money from one account to others, or appends a value to their lists. Between the
  * updates, it reads accounts as of one moment, which may be in the past.
  */
-import type { ReadTx } from '@oxbow/sdk/model';
+import type { ReadTx } from '@oxbow/sdk/internal';
 import { memory, openReplica, server, type Replica, type Space } from '@oxbow/sdk/node';
 import { EventCounter, History } from '../../shared/checkers/history.js';
 import { AT_LAST, listName, readOf, transactionsFrom, valuesIn, type Found, type List } from '../../shared/checkers/list-workload.js';

@@ -4,8 +4,8 @@
  * nodes are killed without warning. Every update must happen in all its accounts or in none, and
  * all updates must have one order.
  *
- * It runs one round. `OXBOW_FAULT_ROUNDS=30 npx vitest run test/servers/cluster/transactions.test.ts` runs
- * more, and `SEED` changes the random choices.
+ * It runs one round. `OXBOW_FAULT_ROUNDS=30 npx vitest run
+ * test/servers/cluster/transactions.test.ts` runs more, and `SEED` changes the random choices.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

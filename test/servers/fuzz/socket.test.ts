@@ -10,7 +10,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { WebSocket } from 'ws';
-import { encodeListQuestion, encodeMessage, type Message, type ReplicaId, type SpaceId } from '@oxbow/sdk/protocol';
+import {
+  encodeListQuestion, encodeMessage, type Message, type ReplicaId, type SpaceId,
+} from '@oxbow/sdk/internal';
 import { startServer, type ServerProcess } from '../../../packages/server/src/cli/testing/server-process.js';
 import { mintToken } from '../../../packages/server/src/cli/token.js';
 import { RawClient } from '../../../packages/server/src/drivers/testing/raw-client.js';

@@ -1,7 +1,7 @@
 /** The reader of `oxbow space import`, with files that were saved anew, cut, damaged or made up. */
 import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
-import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import { OxbowError, type SpaceId } from '@oxbow/sdk/internal';
 import * as fc from 'fast-check';
 import { beforeAll, expect, it } from 'vitest';
 import { withCount } from '../../../packages/server/src/cli/import/counted-lines.js';

@@ -1,11 +1,13 @@
-/** `oxbow space import` into a single server. The other ways to run one are in test/servers/ways. */
+/**
+ * `oxbow space import` into a single server. The other ways to run one are in test/servers/ways.
+ */
 import { execFile } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { memory, server as serverAt } from '@oxbow/sdk/node';
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
 import {
   giveThrough, importFile, type Give, type Imported, type ImportFlags,

@@ -1,5 +1,5 @@
 /** An app whose rows have every type that JSON lacks, with and without a schema. */
-import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/model';
+import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/internal';
 import { z } from 'zod';
 
 const Stay = z.object({

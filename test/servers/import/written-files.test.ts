@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import {
   defineApp, each, memory, mutation, openReplica, server as serverAt, table, unchecked, type Replica,
 } from '@oxbow/sdk/node';
-import { limits, type SpaceId } from '@oxbow/sdk/protocol';
+import { limits, type SpaceId } from '@oxbow/sdk/internal';
 import {
   acceptInvitation, createInvitation, defineWorkspaces, foundWorkspace, homeSpace, workspaceRights,
   workspaceSpace,

@@ -1,5 +1,5 @@
 /** An app in which an update that is done twice, or in another name, changes the result. */
-import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/model';
+import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/internal';
 
 interface Tally {
   readonly id: 'all';

@@ -1,5 +1,5 @@
 /** The app of the month in fast motion. */
-import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/model';
+import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/internal';
 
 export interface Task {
   readonly id: string;

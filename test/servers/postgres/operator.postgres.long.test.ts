@@ -17,7 +17,7 @@ import { freePort, PostgresServer, query } from '../../../packages/server/src/en
 const ROOT = join(import.meta.dirname, '../../..');
 const PASSWORD = 'the-password-of-this-database';
 const APP = `import * as z from 'zod';
-  import { defineApp, mutation, table } from '@oxbow/sdk/model';
+  import { defineApp, mutation, table } from '@oxbow/sdk/internal';
   const Booking = z.object({ id: z.string(), room: z.string() });
   export default defineApp({
     name: 'calendar', version: 1, tables: { booking: table({ schema: Booking, key: 'id' }) },

@@ -1,6 +1,7 @@
 /**
- * The releases of test/product/install/releases.long.test.ts on three nodes that are updated one by one.
- * Ann follows each release, Cid stays online with the first version, and Ben stays offline with it.
+ * The releases of test/product/install/releases.long.test.ts on three nodes that are updated one by
+ * one. Ann follows each release, Cid stays online with the first version, and Ben stays offline
+ * with it.
  */
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';

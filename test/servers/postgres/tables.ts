@@ -1,5 +1,5 @@
 /** Looks into the tables of the PostgreSQL engine, as an operator does with SQL. */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import { expect } from 'vitest';
 import { partitionOf } from '../../../packages/server/src/cluster/placement/space-hash.js';
 import { Connection } from '../../../packages/server/src/engine/postgres/sql/connection.js';

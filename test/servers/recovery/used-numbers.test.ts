@@ -1,6 +1,8 @@
 /** An update that builds on another must not be judged by a copy's update with the same number. */
-import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/model';
-import { decodeUpdate, encodeUpdate, type CommitEntry, type SpaceId, type Update } from '@oxbow/sdk/protocol';
+import {
+  decodeUpdate, defineApp, encodeUpdate, mutation, table, unchecked, type CommitEntry, type SpaceId,
+  type Update,
+} from '@oxbow/sdk/internal';
 import { assert, expect, test } from 'vitest';
 import { foreign, OneSpace, replicaId } from '../../../packages/sdk/src/replica/testing/one-space.js';
 import { Primary } from '../../../packages/sdk/src/replica/testing/primary.js';

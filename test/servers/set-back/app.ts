@@ -1,6 +1,6 @@
 /** A small app with everything that reads from a server in parts. */
 import { coordination, report } from '@oxbow/sdk/backend';
-import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/model';
+import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/internal';
 import type { Space } from '@oxbow/sdk/node';
 import { query } from '@oxbow/sdk/queries';
 import { expect } from 'vitest';

@@ -1,4 +1,6 @@
-/** A real server on an old or an empty data folder. test/servers/ways covers every kind of server. */
+/**
+ * A real server on an old or an empty data folder. test/servers/ways covers every kind of server.
+ */
 import { cpSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';

@@ -1,5 +1,5 @@
 /** The app of the benchmarks, with a rule that looks up one row for each update. */
-import { defineApp, mutation, unchecked } from '@oxbow/sdk/model';
+import { defineApp, mutation, unchecked } from '@oxbow/sdk/internal';
 import { app, type Item } from './bench-app.js';
 
 export default defineApp({

@@ -1,7 +1,7 @@
 /**
  * A server in a process of its own, so that its time and memory do not count. See own-server.ts.
  */
-import type { AppDefinition } from '@oxbow/sdk/model';
+import type { AppDefinition } from '@oxbow/sdk/internal';
 import { createServer, silentLogger, type ServerOptions } from '@oxbow/server';
 
 const [, , module = '', data = ''] = process.argv;

@@ -1,7 +1,9 @@
 /** A client that makes one update at a time, and waits until it is committed. */
 import { randomUUID } from 'node:crypto';
 import { WebSocket } from 'ws';
-import { decodeMessage, encodeMessage, type Message, type Opened, type ReplicaId, type SpaceId } from '@oxbow/sdk/protocol';
+import {
+  decodeMessage, encodeMessage, type Message, type Opened, type ReplicaId, type SpaceId,
+} from '@oxbow/sdk/internal';
 import { hello } from './load-link.js';
 
 const VALUE = 'x1y2z3w4'.repeat(25);

@@ -2,7 +2,7 @@
  * The app that the benchmarks run. It has one table with an index, one mutation without a check,
  * and one with a check.
  */
-import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/model';
+import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/internal';
 
 export interface Item {
   readonly id: string;

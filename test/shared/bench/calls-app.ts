@@ -1,5 +1,5 @@
 /** The app of the benchmark of calls, and what its server needs. */
-import { defineApp, mutation, reject, table } from '@oxbow/sdk/model';
+import { defineApp, mutation, reject, table } from '@oxbow/sdk/internal';
 import { z } from 'zod';
 
 export const options = { calls: true };

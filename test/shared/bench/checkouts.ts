@@ -7,7 +7,7 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { isSpaceId } from '@oxbow/sdk/protocol';
+import { isSpaceId } from '@oxbow/sdk/internal';
 import { Nodes } from '../../servers/cluster/nodes.js';
 import { Author } from './author.js';
 import { bundle } from './bundle.js';

@@ -5,12 +5,11 @@
  * 1,000 updates in a table of 10,000 rows, once without and once with conflicts. Each result is the
  * median of several runs.
  */
-import type { CommitEntry, ReplicaId, SpaceId } from '@oxbow/sdk/protocol';
+import type { CommitEntry, ReadTx, ReplicaId, SpaceId } from '@oxbow/sdk/internal';
 import { SpaceReplica } from '../../../packages/sdk/src/replica/space/space.js';
 import type { SpaceOwner } from '../../../packages/sdk/src/replica/disk/changes.js';
 import { app, type Meeting } from './bench-app.js';
 import { median } from './statistics.js';
-import type { ReadTx } from '@oxbow/sdk/model';
 
 type BenchTx = ReadTx<typeof app>;
 

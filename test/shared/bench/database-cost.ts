@@ -4,7 +4,7 @@
  * replaces a row of 230, in one of 1,000 spaces. Linux only.
  */
 import { randomBytes } from 'node:crypto';
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import type { Batch, Lineage, Written } from '../../../packages/server/src/engine/postgres/database.js';
 import { ask, commitOf, memberOf, rowOf } from '../../../packages/server/src/engine/postgres/laws/trial.js';
 import { Connection } from '../../../packages/server/src/engine/postgres/sql/connection.js';

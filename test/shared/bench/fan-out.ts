@@ -9,7 +9,7 @@ import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { encodeMessage, limits, type ReplicaId, type SpaceId } from '@oxbow/sdk/protocol';
+import { encodeMessage, limits, type ReplicaId, type SpaceId } from '@oxbow/sdk/internal';
 import { Nodes } from '../../servers/cluster/nodes.js';
 import { bundle } from './bundle.js';
 import { freePorts } from './free-ports.js';

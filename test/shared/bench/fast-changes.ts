@@ -6,7 +6,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate as turn, setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
-import type { AppDefinition } from '@oxbow/sdk/model';
+import type { AppDefinition } from '@oxbow/sdk/internal';
 import { memory, openReplica, server, type Receipt } from '@oxbow/sdk/node';
 import { exampleFilesOf, writeExamples } from '../../product/docs/app-guides.js';
 import { CountingProxy } from './end-to-end/counting-proxy.js';

@@ -1,5 +1,5 @@
 /** The app whose rows the benchmark of the import brings: with a schema, and with constraints. */
-import { defineApp, table } from '@oxbow/sdk/model';
+import { defineApp, table } from '@oxbow/sdk/internal';
 import { z } from 'zod';
 
 const Task = z.object({

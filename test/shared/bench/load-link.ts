@@ -8,7 +8,7 @@
 import { randomUUID } from 'node:crypto';
 import {
   decodeMessage, encodeMessage, type Message, type ReplicaId, type SpaceId,
-} from '@oxbow/sdk/protocol';
+} from '@oxbow/sdk/internal';
 import { randomFor } from '../../chance.js';
 import { loadSocket, type LoadSocket } from './load-socket.js';
 

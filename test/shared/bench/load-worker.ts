@@ -5,7 +5,7 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { WebSocket } from 'ws';
-import { decodeMessage, errorMessage, type ReplicaId } from '@oxbow/sdk/protocol';
+import { decodeMessage, errorMessage, type ReplicaId } from '@oxbow/sdk/internal';
 import { hello, Interrupted, LoadLink } from './load-link.js';
 import { startClock, type ProcessorTime } from './processor-time.js';
 

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { isSpaceId } from '@oxbow/sdk/protocol';
+import { isSpaceId } from '@oxbow/sdk/internal';
 import { Nodes } from '../../servers/cluster/nodes.js';
 import { Author } from './author.js';
 import { bundle } from './bundle.js';

@@ -3,7 +3,7 @@
  * queue of pending updates. It measures the processor time of the main thread.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { AppDefinition } from '@oxbow/sdk/model';
+import type { AppDefinition } from '@oxbow/sdk/internal';
 import { memory, openReplica, server, type Receipt } from '@oxbow/sdk/node';
 import { withServer } from './own-server.js';
 import { heapBytes, startClock } from './processor-time.js';

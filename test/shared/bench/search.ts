@@ -3,7 +3,7 @@
  * FlexSearch, and searches it. In all three, every typed word must begin a word of the row.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { runQuery, Tables } from '@oxbow/sdk/model';
+import { runQuery, Tables } from '@oxbow/sdk/internal';
 import { ranked } from '@oxbow/sdk/search';
 import { Index } from 'flexsearch';
 import MiniSearch from 'minisearch';

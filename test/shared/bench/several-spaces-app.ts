@@ -1,5 +1,5 @@
 /** The app for the benchmark of updates over several spaces. */
-import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/model';
+import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/internal';
 
 interface Item {
   readonly id: string;

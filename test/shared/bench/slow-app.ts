@@ -1,5 +1,5 @@
 /** The app of the benchmarks with a mutation that takes long to run, as complicated rules do. */
-import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/model';
+import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/internal';
 import type { Item } from './bench-app.js';
 
 /** They take a few milliseconds. */

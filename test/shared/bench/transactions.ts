@@ -9,7 +9,7 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { isSpaceId, type SpaceId } from '@oxbow/sdk/protocol';
+import { isSpaceId, type SpaceId } from '@oxbow/sdk/internal';
 import { planTable } from '../../../packages/server/src/cluster/placement/plan.js';
 import { partitionOf } from '../../../packages/server/src/cluster/placement/space-hash.js';
 import { nameOf, Nodes } from '../../servers/cluster/nodes.js';

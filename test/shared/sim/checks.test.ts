@@ -1,6 +1,6 @@
 /** Gives small histories to the checks, to see what they refuse and what they excuse. */
 import { describe, expect, test } from 'vitest';
-import type { CommitEntry, Effect, ReplicaId, SpaceId, UpdateId } from '@oxbow/sdk/protocol';
+import type { CommitEntry, Effect, ReplicaId, SpaceId, UpdateId } from '@oxbow/sdk/internal';
 import type { Store } from '../../../packages/sdk/src/drivers/storage/storage.js';
 import { updateRecordKey } from '../../../packages/sdk/src/replica/disk/store-keys.js';
 import { EventCounter } from '../checkers/history.js';

@@ -3,7 +3,7 @@
  * away, to see which losses the check excuses.
  */
 import { describe, expect, test } from 'vitest';
-import type { CommitEntry, Update } from '@oxbow/sdk/protocol';
+import type { CommitEntry, Update } from '@oxbow/sdk/internal';
 import type { Receipt } from '../../../packages/sdk/src/replica/log/receipt.js';
 import { OneSpace } from '../../../packages/sdk/src/replica/testing/one-space.js';
 import { Primary } from '../../../packages/sdk/src/replica/testing/primary.js';

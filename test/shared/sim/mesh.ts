@@ -1,5 +1,5 @@
 /** Draws what happens in a run whose programs also sync with each other (clients/nearby.ts). */
-import type { SignatureCheck } from '@oxbow/sdk/protocol';
+import type { SignatureCheck } from '@oxbow/sdk/internal';
 import { isSigned } from '../../../packages/server/src/drivers/peers/ed25519.js';
 import type { Certifier } from '../../../packages/server/src/clients/certifier.js';
 import { testCertifier } from '../../../packages/server/src/group/testing/test-certifier.js';

@@ -1,7 +1,8 @@
 /**
  * A real server and its devices in the test's own process, with the things that happen to them:
  * restarts, restores, erasure and bad links. Everything is closed and deleted when the test ends.
- * For several nodes and for crashes, use test/servers/ways, whose servers are processes of their own.
+ * For several nodes and for crashes, use test/servers/ways, whose servers are processes of their
+ * own.
  */
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -11,7 +12,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import type { OxbowError } from '@oxbow/sdk';
 import { deleteSpace, forgetHistory } from '@oxbow/sdk/backend';
-import type { AppDefinition } from '@oxbow/sdk/model';
+import type { AppDefinition } from '@oxbow/sdk/internal';
 import { memory, openReplica, server, type OpenOptions, type Replica } from '@oxbow/sdk/node';
 import { createServer, type Authorized, type OxbowServer, type ServerOptions } from '@oxbow/server';
 import { expect, onTestFinished } from 'vitest';

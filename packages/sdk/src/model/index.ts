@@ -1,6 +1,6 @@
 /**
  * The app model: which tables and mutations an app has, and what a mutation does to a given state.
- * Browser, Node and server run the same code. entry.ts adds what a page loads only on demand.
+ * Browser, Node and server run the same code. internal.ts adds what a page loads only on demand.
  */
 export { defineApp } from './define/app.js';
 export { copyValue } from './values/copy.js';

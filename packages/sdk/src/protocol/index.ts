@@ -1,6 +1,6 @@
 /**
  * Everything that both sides must agree on exactly: ids, messages, their text and limits, and the
- * exchange of messages. entry.ts adds the code that a page loads only on demand.
+ * exchange of messages. internal.ts adds the code that a page loads only on demand.
  */
 export * from './data/ids.js';
 export * from './data/update.js';

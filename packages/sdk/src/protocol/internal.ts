@@ -1,4 +1,21 @@
 /** The protocol's part of `@oxbow/sdk/internal`, whose entry is model/internal.ts. */
+export * from './index.js';
+export { decodeEffects, encodeEffects } from './wire/effects-codec.js';
+export { encodePastPage, readPastPage, readPastQuestion } from './wire/past.js';
+export {
+  decodeListAnswer, decodeListQuestion, encodeListAnswer, encodeListQuestion, isListAnswer,
+  isListQuestion, LISTED_NAMES_MAX, type ListAnswer, type ListQuestion,
+} from './wire/listing.js';
+export * from './files/file-id.js';
+export * from './files/routes.js';
+export * from './files/ticket.js';
+export {
+  decodePresence, encodeOthers, hasLargeValue, isOthersFrame, isPresenceFrame, type PresenceFrame,
+  type TabEntry,
+} from './presence/frames.js';
+export { PresenceTable, type PresenceListener } from './presence/table.js';
+import * as presenceLimits from './presence/limits.js';
+export { presenceLimits };
 export {
   CALL_KEY_CHARS_MAX, CALLS, decodeCall, decodeCalled, encodeCall, encodeCalled, type CallAnswer,
   type CallFrame, type CallRefusal, type CallResult,

@@ -12,8 +12,9 @@ import { Readable } from 'node:stream';
 import { json as readJson } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileRules, isFileId, isSpaceId, OxbowError } from '@oxbow/sdk/protocol';
-import type { FileId, Piece, SpaceId } from '@oxbow/sdk/protocol';
+import {
+  fileRules, isFileId, isSpaceId, OxbowError, type FileId, type Piece, type SpaceId,
+} from '@oxbow/sdk/internal';
 import { isNodeName } from '../cluster/node-name.js';
 import { ALL_NODES, type ErasedPlace, type NodeErased } from '../cluster/order.js';
 import type { Advice, Order, OrderResult, SpaceOrder } from '../cluster/outputs.js';

@@ -6,7 +6,7 @@
  */
 import type { ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream/promises';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { socketLimits } from '../clients/limits.js';
 import type { StateExport } from '../snapshots/state-transfer.js';
 import { backupBytes, type BackupTaking } from '../backup/backup-file.js';

@@ -9,7 +9,7 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { isCallPath } from '../calls/call-routes.js';
 import { socketLimits } from '../clients/limits.js';
 import type { CallsHttp } from '../drivers/calls/calls-http.js';

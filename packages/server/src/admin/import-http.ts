@@ -1,7 +1,6 @@
 /** Passes the orders of `oxbow space import` and `oxbow space rewind` to the leader of a space. */
 import type { IncomingMessage } from 'node:http';
-import { exactJson } from '@oxbow/sdk/internal';
-import { isSpaceId, limits, type SpaceId } from '@oxbow/sdk/protocol';
+import { exactJson, isSpaceId, limits, type SpaceId } from '@oxbow/sdk/internal';
 import { isImportOrder, type ImportAnswer, type ImportOrder } from '../group/tasks/import-task.js';
 import type { RewindAnswer, RewindOrder } from '../group/tasks/rewind-task.js';
 

@@ -4,7 +4,7 @@
  * deterministic in a way that the guard cannot see, such as a counter in its module.
  */
 import { OxbowError, type ReadTx } from '@oxbow/sdk';
-import { type AppDefinition, type ArgsOf, type MutationName } from '@oxbow/sdk/model';
+import { type AppDefinition, type ArgsOf, type MutationName } from '@oxbow/sdk/internal';
 import type * as FastCheck from 'fast-check';
 import { play, type Invariant, type Played, type Scenario, type Step } from './history.js';
 import { TextEdits } from './text-edits.js';

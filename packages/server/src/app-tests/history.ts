@@ -1,7 +1,7 @@
 /** Plays one history of the fuzzer on new devices, and checks the app after each step. */
 import { inspect } from 'node:util';
 import type { FinalOutcome, ReadTx, Receipt, Replica, Space } from '@oxbow/sdk';
-import type { AppDefinition, ArgsOf, MutationName } from '@oxbow/sdk/model';
+import type { AppDefinition, ArgsOf, MutationName } from '@oxbow/sdk/internal';
 import { MemoryWorld } from './memory-world.js';
 import { Typing } from './text-edits.js';
 import type { Devices, Users } from './users.js';

@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { memory, memoryTransport, openReplica, type OxbowError, type Replica } from '@oxbow/sdk';
-import type { AppDefinition } from '@oxbow/sdk/model';
+import type { AppDefinition } from '@oxbow/sdk/internal';
 import { v4 as uuid } from 'uuid';
 import { createVerifier } from '../drivers/tokens/auth.js';
 import { servePage, type PageServer } from '../in-page/engine/page-server.js';

@@ -7,7 +7,7 @@
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { OxbowError, type Replica, type Space, type SpaceHealth, type Stall } from '@oxbow/sdk';
-import type { AppDefinition } from '@oxbow/sdk/model';
+import type { AppDefinition } from '@oxbow/sdk/internal';
 
 const POLL_MS = 2;
 const WAKE_MS = 20;

@@ -3,7 +3,7 @@
  * could guess. So the fuzzer draws what a user does, and the device does that with `openText`.
  */
 import { OxbowError, type Receipt, type Space } from '@oxbow/sdk';
-import type { AppDefinition } from '@oxbow/sdk/model';
+import type { AppDefinition } from '@oxbow/sdk/internal';
 import { openText, type TextMutationName } from '@oxbow/sdk/text';
 import type * as FastCheck from 'fast-check';
 

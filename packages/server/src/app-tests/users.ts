@@ -1,6 +1,6 @@
 /** The users of a test. They need no account: a token names the user, and the test the rights. */
 import { OxbowError, type OpenOptions, type Replica } from '@oxbow/sdk';
-import type { AppDefinition } from '@oxbow/sdk/model';
+import type { AppDefinition } from '@oxbow/sdk/internal';
 import type { Authorized } from '../drivers/tokens/authorize.js';
 
 /** The rights and claims that the users in a test have. */

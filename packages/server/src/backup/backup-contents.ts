@@ -3,10 +3,9 @@
  * alone cannot show that a backup is whole: PostgreSQL stores none with the rows, so its backups
  * get theirs for whatever text was found.
  */
-import { FILE_TABLE, fileOfRow } from '@oxbow/sdk/model';
 import {
-  decodeEntry, decodeRows, isFileId, isSpaceId, type Row, type SpaceId,
-} from '@oxbow/sdk/protocol';
+  decodeEntry, decodeRows, FILE_TABLE, fileOfRow, isFileId, isSpaceId, type Row, type SpaceId,
+} from '@oxbow/sdk/internal';
 import { isPlace } from '../files/chunk-store.js';
 import type { PlacedFile } from '../files/file-copies.js';
 import { ifReadable } from '../space/store/stored-commits.js';

@@ -12,8 +12,8 @@ import { basename, dirname, extname, join } from 'node:path';
 import type { Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { crc32, createGzip } from 'node:zlib';
-import { ensureFolder, removePath } from '@oxbow/sdk/disk';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { ensureFolder, removePath } from '@oxbow/sdk/internal/disk';
+import { OxbowError } from '@oxbow/sdk/internal';
 import type { StateChunk, StateExport } from '../snapshots/state-transfer.js';
 import {
   decodeRecords, type Refusal, type TravellingRecord,

@@ -4,7 +4,7 @@
  * the others from the leaders of their groups.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import { OxbowError, type SpaceId } from '@oxbow/sdk/internal';
 import { readChunk } from './backup-file.js';
 import { backupSource, type BackupNode, type BackupSource } from './backup-source.js';
 import { mergeStates, type Merged } from './merged-state.js';

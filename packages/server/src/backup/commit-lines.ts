@@ -2,9 +2,9 @@
  * The kept commits of a space as lines of JSON, for `oxbow space log`. They are read from the
  * store, so an erasure leaves nothing to show. The arguments of updates are left out.
  */
-import { withTypes } from '@oxbow/sdk/internal';
-import { keyValue } from '@oxbow/sdk/model';
-import type { CommitEntry, Effect, SpaceId } from '@oxbow/sdk/protocol';
+import {
+  keyValue, withTypes, type CommitEntry, type Effect, type SpaceId,
+} from '@oxbow/sdk/internal';
 import { erasureIn } from '../space/store/erasure.js';
 import type { KeptCommit } from '../space/store/state-store.js';
 import { decodeKept } from '../space/store/stored-commits.js';

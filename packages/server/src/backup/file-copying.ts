@@ -4,8 +4,9 @@
  * goes on where it ended. Each piece that is read is checked against the id of its file.
  */
 import { createHash } from 'node:crypto';
-import { HASH_BYTES, hashOfChunk, hashOfList, OxbowError } from '@oxbow/sdk/protocol';
-import type { Piece, SpaceId } from '@oxbow/sdk/protocol';
+import {
+  HASH_BYTES, hashOfChunk, hashOfList, OxbowError, type Piece, type SpaceId,
+} from '@oxbow/sdk/internal';
 import type { ChunkStore, Found } from '../files/chunk-store.js';
 import type { PlacedFile } from '../files/file-copies.js';
 import { inParallel } from './in-parallel.js';

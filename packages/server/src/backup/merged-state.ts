@@ -15,7 +15,7 @@
  * Transactions over several groups are settled before (settled-states.ts). For a backup of the
  * past, each state is then taken back to the moment (past-state.ts).
  */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import type { StateExport, StateHead } from '../snapshots/state-transfer.js';
 import {
   encodeRecords, StreamedState, type TravellingRecord,

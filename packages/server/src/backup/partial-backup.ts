@@ -9,7 +9,7 @@
 import * as fs from 'node:fs';
 import { constants } from 'node:os';
 import { basename, dirname, join } from 'node:path';
-import { removePath, renameOver, syncFolder } from '@oxbow/sdk/disk';
+import { removePath, renameOver, syncFolder } from '@oxbow/sdk/internal/disk';
 
 const TOUCH_MS = 10_000;
 /** Long enough for the cache of a network volume, and for clocks that differ a little. */

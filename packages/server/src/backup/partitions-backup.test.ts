@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { seen } from '../host/testing/seen-status.js';
 import type { MemberId } from '../paxos/data/ballot.js';
 import type { StateExport } from '../snapshots/state-transfer.js';

@@ -10,7 +10,7 @@
  */
 import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import type { Advice } from '../cluster/outputs.js';
 import type { StateExport } from '../snapshots/state-transfer.js';
 import type { ClusterStatus } from '../cluster/status/cluster-status.js';

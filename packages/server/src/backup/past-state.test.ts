@@ -2,7 +2,7 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import type { CommitEntry, Effect, SpaceId } from '@oxbow/sdk/protocol';
+import type { CommitEntry, Effect, SpaceId } from '@oxbow/sdk/internal';
 import { randomFor } from '../../../../test/chance.js';
 import type { StateExport } from '../snapshots/state-transfer.js';
 import type { SpaceEntries, StateStore } from '../space/store/state-store.js';

@@ -12,7 +12,7 @@
 import {
   decodeEntry, encodeEntry, ledgerLineOf, OxbowError,
   type LedgerLine, type ReplicaId, type SpaceId,
-} from '@oxbow/sdk/protocol';
+} from '@oxbow/sdk/internal';
 import { ANY_USER, erasureEntry } from '../space/store/erasure.js';
 import { SERVER_REPLICA } from '../space/running/migrate.js';
 import type { SpaceHead } from '../space/store/state-store.js';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import type { StateChunk, StateExport } from '../snapshots/state-transfer.js';
 import { groupOfBulk } from '../cluster/group-frame.js';
 import { RemoteReads, textSource, type ReadSource } from './remote-reads.js';

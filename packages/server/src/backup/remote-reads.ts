@@ -10,7 +10,7 @@
  * | n | a `ReadMessage` as JSON |
  * | the rest | `cursor` and data |
  */
-import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import { OxbowError, type SpaceId } from '@oxbow/sdk/internal';
 import type { SpacePart } from './space-figures.js';
 import type {
   StateChunk, StateExport, StateHead,

@@ -8,7 +8,7 @@
  * or not at all. For that, the snapshots must be taken while no group hears of new votes and
  * decisions (backup/partitions-backup.ts).
  */
-import { invariant, type LedgerLine } from '@oxbow/sdk/protocol';
+import { invariant, type LedgerLine } from '@oxbow/sdk/internal';
 import { SERVER_REPLICA } from '../space/running/migrate.js';
 import { partEntry } from '../space/store/part-entry.js';
 import type { SpaceEntries } from '../space/store/state-store.js';

@@ -1,6 +1,7 @@
 /** Counts the rows and bytes of each space, for operators. */
-import { decodeStoredRows, isAboutForm } from '@oxbow/sdk/internal';
-import { decodeRows, encodeRow, type SpaceId } from '@oxbow/sdk/protocol';
+import {
+  decodeRows, decodeStoredRows, encodeRow, isAboutForm, type SpaceId,
+} from '@oxbow/sdk/internal';
 import { IMPORT_TABLE } from '../space/import-mark.js';
 import { mustHaveEnded, SpaceLines } from '../space/import/row-line.js';
 import { SERVER_REPLICA } from '../space/running/migrate.js';

@@ -3,7 +3,7 @@
  * Snapshots of LMDB and of PostgreSQL both take this form, so one piece of code takes them back to
  * a moment (past-state.ts) and makes a backup of them (merged-state.ts).
  */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import type { StateChunk, StateExport } from '../snapshots/state-transfer.js';
 import { timelineIn } from '../store/records/former-rows.js';
 import type { PastTimeline } from '../store/records/past-timeline.js';

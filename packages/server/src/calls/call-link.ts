@@ -6,18 +6,12 @@
  *   hello ► welcome ► open (without commits) ► opened ► call ► called
  */
 import {
-  CALLS, decodeAnswer, decodeCalled, encodeCall, encodeQuery, encodeUnquery, kindOf,
+  CALLS, decodeAnswer, decodeCalled, decodeListAnswer, decodeMessage, encodeCall,
+  encodeListQuestion, encodeMessage, encodeQuery, encodeUnquery, kindOf, limits as protocolLimits,
+  protocolVersions, type CallAnswer, type CallFrame, type CallRefusal, type Fail, type Hello,
+  type ListAnswer, type ListQuestion, type Message, type QueryQuestion, type QueryResult,
+  type ReplicaId, type SpaceId,
 } from '@oxbow/sdk/internal';
-import type {
-  CallAnswer, CallFrame, CallRefusal, QueryQuestion, QueryResult,
-} from '@oxbow/sdk/internal';
-import {
-  decodeListAnswer, decodeMessage, encodeListQuestion, encodeMessage, limits as protocolLimits,
-  protocolVersions,
-} from '@oxbow/sdk/protocol';
-import type {
-  Fail, Hello, ListAnswer, ListQuestion, Message, ReplicaId, SpaceId,
-} from '@oxbow/sdk/protocol';
 import { callLimits } from './limits.js';
 import type { Writers } from './writers.js';
 

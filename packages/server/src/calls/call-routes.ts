@@ -5,8 +5,7 @@
  * 1. `admit` checks what the headers say: token, route, content type and the user's share.
  * 2. The driver reads the body, and passes it to `answer` of the result.
  */
-import { exactJson } from '@oxbow/sdk/internal';
-import { limits } from '@oxbow/sdk/protocol';
+import { exactJson, limits } from '@oxbow/sdk/internal';
 import type { FairMemory } from '../clients/fair-memory.js';
 import { isTooDeep } from '../clients/nesting.js';
 import { parsedBytesOf, type BodyMemory } from './body-memory.js';

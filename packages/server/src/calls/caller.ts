@@ -6,9 +6,10 @@
  * nothing. So a call whose answer was lost is repeated only if it has an idempotency key, and stays
  * unconfirmed until a leader has looked that key up.
  */
-import type { EncodedValue, QueryQuestion } from '@oxbow/sdk/internal';
-import type { AppDefinition } from '@oxbow/sdk/model';
-import { LISTED_NAMES_MAX, type ReplicaId, type SpaceId } from '@oxbow/sdk/protocol';
+import {
+  LISTED_NAMES_MAX, type AppDefinition, type EncodedValue, type QueryQuestion, type ReplicaId,
+  type SpaceId,
+} from '@oxbow/sdk/internal';
 import { STOPPING } from '../clients/refused.js';
 import {
   CallLink, type Call, type Called, type Done, type GiveUp, type Listed, type Setback,

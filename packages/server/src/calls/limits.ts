@@ -1,5 +1,5 @@
 /** The limits of calls over HTTP. Names in backticks are the errors that a caller gets. */
-import { limits as protocolLimits } from '@oxbow/sdk/protocol';
+import { limits as protocolLimits } from '@oxbow/sdk/internal';
 
 const MI = 1024 * 1024;
 

@@ -6,7 +6,7 @@
  * What a model can correct, such as bad arguments or a rejection, is a tool's result with
  * `isError`. Only a request that breaks the protocol gets an error of JSON-RPC.
  */
-import type { AppDefinition } from '@oxbow/sdk/model';
+import type { AppDefinition } from '@oxbow/sdk/internal';
 import type { Requester } from './caller.js';
 import { definitionsOf } from './json-schema.js';
 import {

@@ -1,8 +1,7 @@
 /** What an app offers over HTTP: its mutations and queries that have a `description`. */
-import type { AppDefinition } from '@oxbow/sdk/model';
-import { CALL_KEY_CHARS_MAX } from '@oxbow/sdk/internal';
-import { errorMessage, limits, OxbowError } from '@oxbow/sdk/protocol';
-import { queryNames, queryOf } from '@oxbow/sdk/several-spaces';
+import {
+  CALL_KEY_CHARS_MAX, errorMessage, limits, OxbowError, queryNames, queryOf, type AppDefinition,
+} from '@oxbow/sdk/internal';
 import { hasDates, jsonSchemaOf, type DescribedSchema } from './json-schema.js';
 import { callLimits } from './limits.js';
 import type { JsonObject } from './reply.js';

@@ -1,5 +1,5 @@
 /** Describes the routes of an app in OpenAPI 3.1, whose schemas are JSON Schema 2020-12. */
-import type { AppDefinition } from '@oxbow/sdk/model';
+import type { AppDefinition } from '@oxbow/sdk/internal';
 import { definitionsOf, sharedDefinitions } from './json-schema.js';
 import { KEY_SCHEMA, requestSchema, type Offer, type Offers } from './offers.js';
 import type { JsonObject } from './reply.js';

@@ -2,11 +2,10 @@
  * What a request does, from its JSON to its reply. The routes and the MCP tools both end here, so
  * they cannot differ in what they check or answer.
  */
-import { decodeQueryValue, type EncodedValue } from '@oxbow/sdk/internal';
-import { keyValue, type AppDefinition } from '@oxbow/sdk/model';
-import { errorMessage, LISTED_NAMES_MAX, OxbowError, valueForm } from '@oxbow/sdk/protocol';
-import type { SpaceId, Value } from '@oxbow/sdk/protocol';
-import { reduceParts } from '@oxbow/sdk/several-spaces';
+import {
+  decodeQueryValue, errorMessage, keyValue, LISTED_NAMES_MAX, OxbowError, reduceParts, valueForm,
+  type AppDefinition, type EncodedValue, type SpaceId, type Value,
+} from '@oxbow/sdk/internal';
 import { IDS_MAX } from '../space/ledger/call-keys.js';
 import { wasStopped, type AppCall, type Ran } from '../space/running/app-code.js';
 import type { Called } from './call-link.js';

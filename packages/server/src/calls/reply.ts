@@ -1,6 +1,5 @@
 /** What a caller gets: a status and a body of plain JSON. */
-import { withTypes } from '@oxbow/sdk/internal';
-import type { Value } from '@oxbow/sdk/protocol';
+import { withTypes, type Value } from '@oxbow/sdk/internal';
 import { RIGHT_ENDED } from '../clients/refused.js';
 
 /** Why a request has failed. `code` is one of docs/errors.md. */

@@ -3,10 +3,9 @@
  * what to correct. The app's schemas run later, at the leader, where the watchdog can stop them.
  */
 import {
-  CALL_KEY_CHARS_MAX, encodeCall, encodeValue, QUERY_ARGS_CHARS_MAX, type QueryQuestion,
+  CALL_KEY_CHARS_MAX, encodeCall, encodeValue, isSpaceId, limits, OxbowError, QUERY_ARGS_CHARS_MAX,
+  valueForm, type QueryQuestion, type ReplicaId, type SpaceId, type Value,
 } from '@oxbow/sdk/internal';
-import { isSpaceId, limits, OxbowError, valueForm } from '@oxbow/sdk/protocol';
-import type { ReplicaId, SpaceId, Value } from '@oxbow/sdk/protocol';
 import { shortHash } from '../space/ledger/call-keys.js';
 import type { Call } from './call-link.js';
 import type { Listing } from './caller.js';

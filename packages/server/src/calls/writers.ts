@@ -4,7 +4,7 @@
  * a time, because the leader gives each call the next number of its id. So a link borrows an id
  * while it has calls under way, and never returns one whose call may still be running.
  */
-import type { ReplicaId } from '@oxbow/sdk/protocol';
+import type { ReplicaId } from '@oxbow/sdk/internal';
 import { callLimits } from './limits.js';
 
 export class Writers {

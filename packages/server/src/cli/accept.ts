@@ -1,7 +1,7 @@
 /** `oxbow accept`: begins a new history with the data that a server has now. */
 import { existsSync } from 'node:fs';
 import { Command } from 'commander';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { acceptData } from '../backup/backup-data.js';
 import { acceptedIn } from '../drivers/disk/accepted-state.js';
 import { beginNewHistory } from '../engine/postgres/operating/new-history.js';

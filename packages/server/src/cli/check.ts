@@ -4,8 +4,7 @@
  */
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import type { AppDefinition } from '@oxbow/sdk/model';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError, type AppDefinition } from '@oxbow/sdk/internal';
 import { inputOf } from './backup.js';
 import { compileApp } from './loading/load-app.js';
 import { withProgress } from './program/progress.js';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { OxbowError, type ReplicaId } from '@oxbow/sdk/protocol';
+import { OxbowError, type ReplicaId } from '@oxbow/sdk/internal';
 import { createVerifier } from '../drivers/tokens/auth.js';
 import { isOfApp, isOfAppAlone } from './program/left-behind.js';
 import { loadApp } from './loading/load-app.js';

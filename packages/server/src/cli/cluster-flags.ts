@@ -2,7 +2,7 @@
  * Reads which cluster a server belongs to, from the flags of `oxbow serve`, a configuration file,
  * or both. A flag overrides the file.
  */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { parseLabels } from '../cluster/node-labels.js';
 import { parseNodeList, type NodeList } from '../cluster/node-list.js';
 import { readClusterSecret } from '../drivers/settings/settings-file.js';

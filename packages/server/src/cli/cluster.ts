@@ -3,7 +3,7 @@
  * has under `/cluster`.
  */
 import { Command } from 'commander';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import type { Finding } from '../admin/finding.js';
 import {
   toleranceText, type ClusterStatus, type ClusterTimeStatus, type NodeStatus,

@@ -1,5 +1,5 @@
 /** `oxbow compact`: gives the unused room in a running server's state back to the file system. */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { Command } from 'commander';
 import type { NodeCompacted } from '../host/compaction.js';
 import { askNode, URL_FLAG, type NodeFlags } from './asking/ask-node.js';

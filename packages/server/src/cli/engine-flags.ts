@@ -1,5 +1,5 @@
 /** Reads the flags with which `oxbow serve` runs on a database. */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import type { EngineOptions } from '../engine/postgres/operating/options.js';
 import { databaseOf, needsEngine } from './asking/database-flags.js';
 import { trustOf } from './cluster-flags.js';

@@ -1,6 +1,6 @@
 /** `oxbow engine …`: commands for the database of `oxbow serve --engine`. They need no node. */
 import { Command } from 'commander';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { beginNewHistory } from '../engine/postgres/operating/new-history.js';
 import { checkDatabase } from '../engine/postgres/sql/check.js';
 import { DEFAULT_SCHEMA, readDatabaseUrl, type DatabaseUrl } from '../engine/postgres/sql/url.js';

@@ -5,7 +5,7 @@
  * message of this file shows one.
  */
 import type { Command, Option } from 'commander';
-import { invariant, OxbowError } from '@oxbow/sdk/protocol';
+import { invariant, OxbowError } from '@oxbow/sdk/internal';
 
 /** Call it when all flags and subcommands have been added. */
 export function withVariables(command: Command): Command {

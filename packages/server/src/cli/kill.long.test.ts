@@ -5,7 +5,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import type { CommitEntry, Summary } from '@oxbow/sdk/protocol';
+import type { CommitEntry, Summary } from '@oxbow/sdk/internal';
 import { bytesFrom, randomFor } from '../../../../test/chance.js';
 import { RawClient } from '../drivers/testing/raw-client.js';
 import { runCommand, serveInto, startServer, type ServerProcess } from './testing/server-process.js';

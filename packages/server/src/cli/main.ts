@@ -3,7 +3,7 @@
  * and a code of docs/errors.md.
  */
 import { Command, CommanderError } from 'commander';
-import { errorMessage, OxbowError } from '@oxbow/sdk/protocol';
+import { errorMessage, OxbowError } from '@oxbow/sdk/internal';
 import { addPeersKey } from '../drivers/peers/peers-file.js';
 import { SERVER_VERSION } from '../host/version.js';
 import { acceptCommand } from './accept.js';

@@ -1,5 +1,5 @@
 /** Reads the value of `--at`. `Date.parse` would guess: it takes `12` for December of 2001. */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 
 export const AT_FLAG = '--at <moment>';
 export const AT_HELP =

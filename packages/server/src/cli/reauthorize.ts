@@ -1,5 +1,5 @@
 /** `oxbow reauthorize`: the same as `OxbowServer.reauthorize`, for a server that runs by itself. */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { Command } from 'commander';
 import type { Answer } from './asking/answer.js';
 import { askNode, URL_FLAG, type NodeFlags } from './asking/ask-node.js';

@@ -1,5 +1,5 @@
 /** `oxbow recovery`: follows the return of lost work after `--recover`, and ends the waiting. */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { Command } from 'commander';
 import { recoveryDetails, recoveryText, type RecoveryReport } from '../admin/recovery-doctor.js';
 import type { RecoveryMode } from '../space/ledger/history-ids.js';

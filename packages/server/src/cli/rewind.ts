@@ -1,6 +1,6 @@
 /** `oxbow space rewind`: sets spaces back to a moment of the past (group/tasks/rewind-task.ts). */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import { OxbowError, type SpaceId } from '@oxbow/sdk/internal';
 import { REWIND_MS, type RewindAnswer, type Rewound } from '../group/tasks/rewind-task.js';
 import { askNode, type NodeFlags } from './asking/ask-node.js';
 import { say } from './program/terminal.js';

@@ -4,7 +4,7 @@
  * would not do, because `openssl rand -base64` writes a long secret on two lines.
  */
 import { existsSync } from 'node:fs';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { readClusterSecret, readSecret } from '../drivers/settings/settings-file.js';
 import type { Secret, Secrets } from '../host/secrets.js';
 import { clusterSecretFileOf } from './cluster-flags.js';

@@ -2,7 +2,7 @@
  * `oxbow serve`: runs a server until SIGTERM or SIGINT, and then stops it cleanly. A second signal
  * ends the process at once.
  */
-import { errorMessage, OxbowError } from '@oxbow/sdk/protocol';
+import { errorMessage, OxbowError } from '@oxbow/sdk/internal';
 import { watchdog } from '../drivers/watchdog/watchdog.js';
 import { createLogger, logWritten, type Logger } from '../drivers/process/log.js';
 import { readPem, readSecret } from '../drivers/settings/settings-file.js';

@@ -1,5 +1,5 @@
 /** `oxbow space list` and `oxbow space export` with `--backup`, which need no server. */
-import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import { OxbowError, type SpaceId } from '@oxbow/sdk/internal';
 import { BackupReader, type BackupReport } from '../backup/backup-file.js';
 import { figuresIn, rowLinesIn, type SpaceFigures } from '../backup/space-figures.js';
 import { SpaceLines } from '../space/import/row-line.js';

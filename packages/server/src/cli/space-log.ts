@@ -1,5 +1,5 @@
 /** `oxbow space log`: answers who has changed a row, from the commits that the server keeps. */
-import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import { OxbowError, type SpaceId } from '@oxbow/sdk/internal';
 import type { CommitLine, LogStart, WrittenRow } from '../backup/commit-lines.js';
 import type { Lines } from '../backup/space-figures.js';
 import { table } from './table.js';

@@ -1,5 +1,5 @@
 /** Where `oxbow space …` finds the spaces: in a data directory, in a database, or on a node. */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { Connection } from '../engine/postgres/sql/connection.js';
 import { mustBeReady, quoted } from '../engine/postgres/sql/schema.js';
 import { readDatabaseUrl, type DatabaseUrl } from '../engine/postgres/sql/url.js';

@@ -9,7 +9,9 @@ import { json } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Command, Option } from 'commander';
-import { errorMessage, isSpaceId, OxbowError, type FileId, type SpaceId } from '@oxbow/sdk/protocol';
+import {
+  errorMessage, isSpaceId, OxbowError, type FileId, type SpaceId,
+} from '@oxbow/sdk/internal';
 import type { NodeErased, OrderResult, SpaceOrder } from '../cluster/order.js';
 import { withStoppedStore } from '../backup/backup-data.js';
 import { commitLines } from '../backup/commit-lines.js';

@@ -3,7 +3,7 @@
  * identity provider.
  */
 import { SignJWT } from 'jose';
-import { isSpaceId, limits, OxbowError } from '@oxbow/sdk/protocol';
+import { isSpaceId, limits, OxbowError } from '@oxbow/sdk/internal';
 import { readSecret } from '../drivers/settings/settings-file.js';
 import { secretKey } from '../drivers/tokens/auth.js';
 

@@ -4,7 +4,7 @@
  * file is what a node needs of the outside world for that. Signatures are Ed25519, which is
  * deterministic, so these functions may be called by machines.
  */
-import type { ReplicaId, Revocations, SignatureCheck, SpaceId } from '@oxbow/sdk/protocol';
+import type { ReplicaId, Revocations, SignatureCheck, SpaceId } from '@oxbow/sdk/internal';
 import type { Right } from '../space/running/right.js';
 
 export interface Certifier {

@@ -2,7 +2,7 @@
  * All connections of a group or of the router. The table decides which verified clients get a
  * place, and logs their coming and going.
  */
-import { invariant, type Hello } from '@oxbow/sdk/protocol';
+import { invariant, type Hello } from '@oxbow/sdk/internal';
 import { allDone } from './all-done.js';
 import {
   ClientConnection, type Client, type ClientHandler, type ConnectionParts, type Contact,

@@ -8,16 +8,12 @@
  * disturbs no other client.
  */
 import {
-  CALLS, DEFLATE_PAST, kindOf, QUERIES, QUIET, ruleOf, SLICED, SliceReceiver, SLICES, SliceSender,
-  type FrameKind,
+  CALLS, decodeHeadsQuestion, decodeListQuestion, decodeMessage, DEFLATE, DEFLATE_PAST,
+  encodeHeadsAnswer, encodeListAnswer, encodeMessage, kindOf, limits as protocolLimits,
+  negotiateVersion, OxbowError, QUERIES, queryNames, QUIET, ruleOf, SLICED, SliceReceiver, SLICES,
+  SliceSender, type AppDefinition, type FrameKind, type Hello, type Message, type ReplicaId,
+  type Welcome,
 } from '@oxbow/sdk/internal';
-import type { AppDefinition } from '@oxbow/sdk/model';
-import {
-  DEFLATE, OxbowError, decodeHeadsQuestion, decodeListQuestion, decodeMessage, encodeHeadsAnswer,
-  encodeListAnswer, encodeMessage, limits as protocolLimits, negotiateVersion,
-} from '@oxbow/sdk/protocol';
-import type { Hello, Message, ReplicaId, Welcome } from '@oxbow/sdk/protocol';
-import { queryNames } from '@oxbow/sdk/several-spaces';
 import type { Certifier } from './certifier.js';
 import type { NodeLimits } from './limits.js';
 import { Listing } from './listing.js';

@@ -7,7 +7,7 @@
  * handles all messages that have arrived together. A slot is an entry of the replicated log; it
  * contains all commits of one turn. A slot is chosen when a majority of the servers has it on disk.
  */
-import { checkLimits, invariant, limits as protocolLimits, OxbowError } from '@oxbow/sdk/protocol';
+import { checkLimits, invariant, limits as protocolLimits, OxbowError } from '@oxbow/sdk/internal';
 import { BATCH_HEAD_CHARS, logLimits } from '../log/limits.js';
 import { INDEX_UNITS } from '../space/running/app-code.js';
 import { ROWS_SHARE } from '../space/store/space-size.js';

@@ -3,7 +3,7 @@
  * the server has looked. The client never learns such a place, because it may be the name of a
  * space that the user must not know.
  */
-import { limits, type ListAnswer, type ListQuestion, type SpaceId } from '@oxbow/sdk/protocol';
+import { limits, type ListAnswer, type ListQuestion, type SpaceId } from '@oxbow/sdk/internal';
 import { includesRead } from '../space/running/right.js';
 import type { NameRange } from '../space/store/state-store.js';
 import type { Claims, Search, Searched } from './outputs.js';

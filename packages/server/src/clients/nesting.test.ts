@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { encodeMessage, limits } from '@oxbow/sdk/protocol';
+import { encodeMessage, limits } from '@oxbow/sdk/internal';
 import { isTooDeep } from './nesting.js';
 import { replicaOf, spaceOf, TestServer } from '../group/testing/test-server.js';
 

@@ -3,7 +3,7 @@
  * seconds for millions of open brackets, and the server could do nothing else meanwhile. This check
  * is much faster than parsing, because it skips strings.
  */
-import { limits } from '@oxbow/sdk/protocol';
+import { limits } from '@oxbow/sdk/internal';
 
 /**
  * Values in a message may be nested up to `valueDepthMax`. In JSON, one level of such a value can

@@ -1,5 +1,5 @@
 /** What the connections of clients ask their host to do, and what they get back. */
-import type { HeadsAnswer, HeadsQuestion, ReplicaId, SpaceId } from '@oxbow/sdk/protocol';
+import type { HeadsAnswer, HeadsQuestion, ReplicaId, SpaceId } from '@oxbow/sdk/internal';
 import type { NameRange } from '../space/store/state-store.js';
 
 /** The number of a client's connection. No number is used twice while the server runs. */

@@ -1,4 +1,4 @@
-import type { Hello } from '@oxbow/sdk/protocol';
+import type { Hello } from '@oxbow/sdk/internal';
 import { expect, test } from 'vitest';
 import { replicaOf } from '../group/testing/test-server.js';
 import { Renewal, RENEWAL_MS } from './renewal.js';

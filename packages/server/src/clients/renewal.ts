@@ -8,7 +8,7 @@
  * for a fresh one. A client that does not show one in time is disconnected, as if its token had
  * expired. Older clients get their fresh token in that way.
  */
-import type { Hello } from '@oxbow/sdk/protocol';
+import type { Hello } from '@oxbow/sdk/internal';
 
 export interface RenewalParts {
   /** In the time of `Turn.elapsedMs`. */

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { tabId } from '@oxbow/sdk/protocol';
+import { tabId } from '@oxbow/sdk/internal';
 import { hasAll, rightTo } from './rights.js';
 import { LEDGER_LINE_BYTES } from '../space/store/space-size.js';
 import { replicaOf, spaceOf, TestServer } from '../group/testing/test-server.js';

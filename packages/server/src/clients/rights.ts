@@ -1,5 +1,5 @@
 /** Finds out which rights a valid token gives for a space. */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import { MAP_SPACE } from '../cluster/placement/map-space.js';
 import { either, includesRead, type Ask, type Right } from '../space/running/right.js';
 import type { Claims } from './outputs.js';

@@ -4,7 +4,7 @@
  * write a little, and need not wait for the next full hour. The numbers exist only in the memory of
  * the server that is the leader. A new leader starts to count from zero.
  */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import type { NodeLimits } from './limits.js';
 import type { Claims } from './outputs.js';
 import { hasAll } from './rights.js';

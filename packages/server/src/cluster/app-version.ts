@@ -2,7 +2,7 @@
  * Each node tells the others its version as a text. The version of its app is the build metadata of
  * that text, as in `0.4.0+app.3`, so that released nodes pass it on without knowing it.
  */
-import { hasSteps, type AppDefinition } from '@oxbow/sdk/model';
+import { hasSteps, type AppDefinition } from '@oxbow/sdk/internal';
 
 /**
  * Marks an app with migrations. An older app cannot serve the spaces that it has made or migrated.

@@ -4,8 +4,7 @@
  * capture. The same links also carry Paxos messages, which have their own format. The first byte
  * tells the two apart.
  */
-import { fieldsIn, isCount, parseJson } from '@oxbow/sdk/internal';
-import { isSpaceId, type SpaceId } from '@oxbow/sdk/protocol';
+import { fieldsIn, isCount, isSpaceId, parseJson, type SpaceId } from '@oxbow/sdk/internal';
 import type { MemberId } from '../paxos/data/ballot.js';
 import type { Configuration, Member } from '../paxos/data/configuration.js';
 import { paxosLimits } from '../paxos/data/limits.js';

@@ -8,7 +8,7 @@
  *    sent it anything for longer. So one client with a bad network cannot move a busy leader.
  * 3. It does so at most once a minute.
  */
-import { limits as protocolLimits } from '@oxbow/sdk/protocol';
+import { limits as protocolLimits } from '@oxbow/sdk/internal';
 import type { MemberId } from '../paxos/data/ballot.js';
 
 /** A proxy that restarts is back within this time. */

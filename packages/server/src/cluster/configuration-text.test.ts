@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import { decodeClusterMessage, encodeClusterMessage, type ClusterMessage } from './cluster-message.js';
 import { mustListed, parseNodeList } from './node-list.js';
 import { isMemberId, makeMemberId, nameOfMember } from './node-name.js';

@@ -2,7 +2,7 @@
  * Labels with which an operator says where a node stands. The data of a partition is copied to
  * several nodes. The labels say which nodes may fail together, so that the copies are kept apart.
  */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 
 /** Where a node is located, so that copies of data can be kept apart. */
 export interface NodeLabels {

@@ -4,7 +4,7 @@
  * with one node less than planned, and nobody would notice before another node fails (Chandra et
  * al., "Paxos Made Live", PODC'07 §6.3).
  */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import type { NodeLabels } from './node-labels.js';
 import { isNodeName } from './node-name.js';
 

@@ -1,5 +1,5 @@
 /** The orders that operators give to a cluster, and their results. */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 
 export type Order =
   | { readonly kind: 'add'; readonly name: string }

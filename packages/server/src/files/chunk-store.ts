@@ -3,7 +3,7 @@
  * A store checks no hashes and decides nothing. It takes callbacks, so that the simulation can run
  * its callers.
  */
-import { isSpaceId, type OxbowError, type Piece, type SpaceId } from '@oxbow/sdk/protocol';
+import { isSpaceId, type OxbowError, type Piece, type SpaceId } from '@oxbow/sdk/internal';
 
 export interface Folder {
   readonly space: SpaceId;

@@ -6,8 +6,9 @@
  * A search also reports the files that rows name and the space lacks. A row from another space may
  * have left its file behind, so a space without files is searched, too, if a commit names one.
  */
-import { encodeEntry, fileIdsIn } from '@oxbow/sdk/protocol';
-import type { CommitEntry, OxbowError, SpaceId } from '@oxbow/sdk/protocol';
+import {
+  encodeEntry, fileIdsIn, type CommitEntry, type OxbowError, type SpaceId,
+} from '@oxbow/sdk/internal';
 import type { SpaceEntries } from '../space/store/state-store.js';
 import type { FileParts } from './file-parts.js';
 import type { FileService } from './file-service.js';

@@ -2,7 +2,7 @@
  * The seam between serving files and keeping copies of them. `FileService` touches bytes only
  * through it, and so need not know whether nodes share one store or each has its own.
  */
-import type { FileId, Piece, SpaceId } from '@oxbow/sdk/protocol';
+import type { FileId, Piece, SpaceId } from '@oxbow/sdk/internal';
 import type { Done, Folder, Found } from './chunk-store.js';
 
 /** A file that has a row. */

@@ -1,5 +1,5 @@
 /** What the machines for files get from their node. */
-import type { FileRules, SpaceId } from '@oxbow/sdk/protocol';
+import type { FileRules, SpaceId } from '@oxbow/sdk/internal';
 import type { NodeLimits } from '../clients/limits.js';
 import type { ConnectionOutputs } from '../clients/outputs.js';
 import type { FileAnswer, FileOrder } from '../space/file-orders.js';

@@ -3,12 +3,10 @@
  * without HTTP. `admit` decides from the address alone, so that no byte of a stranger's body is
  * kept. Each request may go to another node, except that one node collects the parts of a chunk.
  */
-import { isCommonCode } from '@oxbow/sdk/internal';
-import type { FileRow } from '@oxbow/sdk/model';
 import {
-  chunkCount, FILE_STATUS, hashOfList, pieceBytes, sizeOfFile,
-} from '@oxbow/sdk/protocol';
-import type { FileRequest, OxbowError, Piece, Upload } from '@oxbow/sdk/protocol';
+  chunkCount, FILE_STATUS, hashOfList, isCommonCode, pieceBytes, sizeOfFile, type FileRequest,
+  type FileRow, type OxbowError, type Piece, type Upload,
+} from '@oxbow/sdk/internal';
 import { UnfinishedUploads } from '../clients/unfinished-uploads.js';
 import type { FileRefusal, Grant } from '../space/file-orders.js';
 import type { PlacedFile } from './file-copies.js';

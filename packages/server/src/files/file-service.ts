@@ -2,8 +2,9 @@
  * The files of one node. The leader of a space says which files exist, as the master of GFS does,
  * and `FileCopies` has the bytes. This class joins the two. The bytes never enter the log.
  */
-import { hashOfChunk, hashOfList, OxbowError } from '@oxbow/sdk/protocol';
-import type { FileId, Piece, SpaceId } from '@oxbow/sdk/protocol';
+import {
+  hashOfChunk, hashOfList, OxbowError, type FileId, type Piece, type SpaceId,
+} from '@oxbow/sdk/internal';
 import type { Done, Found } from './chunk-store.js';
 import type { FileCopies, PlacedFile } from './file-copies.js';
 import type { AskLeader, FileParts } from './file-parts.js';

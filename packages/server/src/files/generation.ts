@@ -8,7 +8,7 @@
  *
  * Data that was only moved looks like a copy. So a copy may still add files, which destroys none.
  */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import type { Done, Found } from './chunk-store.js';
 
 export interface GenerationParts {

@@ -1,4 +1,4 @@
-import type { OxbowError } from '@oxbow/sdk/protocol';
+import type { OxbowError } from '@oxbow/sdk/internal';
 
 /** Runs a task for one item after the other, and stops at the first error or other reason. */
 export function inTurn<T, Reason = OxbowError>(

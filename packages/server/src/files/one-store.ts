@@ -1,5 +1,5 @@
 /** The copies of files if all nodes share one store, such as a bucket. */
-import { chunkCount, OxbowError, type Piece, type SpaceId } from '@oxbow/sdk/protocol';
+import { chunkCount, OxbowError, type Piece, type SpaceId } from '@oxbow/sdk/internal';
 import type { ChunkStore, Done, Found } from './chunk-store.js';
 import type { FileCopies, PlacedFile } from './file-copies.js';
 import type { FileParts } from './file-parts.js';

@@ -3,7 +3,7 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
   fileIdOf, fileTarget, isFileId, isSpaceId, signableFile, type SpaceId,
-} from '@oxbow/sdk/protocol';
+} from '@oxbow/sdk/internal';
 import { runs, SEED } from '../../../../test/chance.js';
 import { mutate, randomFrame, seededChance } from '../../../sdk/src/protocol/testing/mutate.js';
 import type { Grant } from '../space/file-orders.js';

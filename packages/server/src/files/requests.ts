@@ -1,5 +1,5 @@
 /** Reads what strangers send to the routes for files. Nothing here throws. */
-import { isFileId, type FileRequest } from '@oxbow/sdk/protocol';
+import { isFileId, type FileRequest } from '@oxbow/sdk/internal';
 import { pieceOfName } from './chunk-store.js';
 
 /** The reverse of `fileTarget`. Undefined: this is no address of a file. */

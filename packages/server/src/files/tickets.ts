@@ -2,7 +2,7 @@
  * Makes and checks tickets (protocol/files/ticket.ts of the SDK). No node remembers them: the key
  * of a ticket is the HMAC of its grant, so each node with the same secret can calculate it again.
  */
-import { invariant, signableFile, type FileRequest, type Ticket } from '@oxbow/sdk/protocol';
+import { invariant, signableFile, type FileRequest, type Ticket } from '@oxbow/sdk/internal';
 import type { Grant } from '../space/file-orders.js';
 
 /** HMAC-SHA-256 of UTF-8, in hex. */

@@ -5,7 +5,7 @@
  * Usually these are other spaces to which the update writes. They are opened, and stay open until
  * it is executed. Or it waits for other groups.
  */
-import type { Reception, SpaceId } from '@oxbow/sdk/protocol';
+import type { Reception, SpaceId } from '@oxbow/sdk/internal';
 import type { SpaceActor } from '../space/actor.js';
 import type { Wait } from './group-transactions.js';
 import type { Guest, SpaceDirectory } from './spaces/space-directory.js';

@@ -4,8 +4,9 @@
  * leader numbers it, that a known idempotency key stops it, and that its author gets one answer
  * instead of the commits of the space.
  */
-import { decodeCall, encodeCalled, type CallAnswer, type CallFrame } from '@oxbow/sdk/internal';
-import type { SpaceId, Update } from '@oxbow/sdk/protocol';
+import {
+  decodeCall, encodeCalled, type CallAnswer, type CallFrame, type SpaceId, type Update,
+} from '@oxbow/sdk/internal';
 import type { SpaceActor } from '../space/actor.js';
 import { keyIdOf, keyRowIn, type CallKey } from '../space/ledger/call-keys.js';
 import { withoutWorkIds } from '../space/ledger/work-ids.js';

@@ -4,8 +4,7 @@
  */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { bareEntry, encodeEntry } from '@oxbow/sdk/protocol';
-import type { Update } from '@oxbow/sdk/protocol';
+import { bareEntry, encodeEntry, type Update } from '@oxbow/sdk/internal';
 import { runs } from '../../../../test/chance.js';
 import { HISTORY, replicaOf, spaceOf, TestServer } from './testing/test-server.js';
 import type { TestClient } from './testing/test-server.js';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { CommitEntry } from '@oxbow/sdk/protocol';
+import type { CommitEntry } from '@oxbow/sdk/internal';
 import { FailureLog } from './parts/failure-log.js';
 import { PresenceRoom } from './parts/presence-room.js';
 import { spaceOf } from './testing/test-server.js';

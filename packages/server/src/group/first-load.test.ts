@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { ROWS_FIRST, protocolVersions } from '@oxbow/sdk/protocol';
+import { ROWS_FIRST, protocolVersions } from '@oxbow/sdk/internal';
 import { replicaOf, spaceOf, TestClient, TestServer } from './testing/test-server.js';
 
 it.each([

@@ -3,7 +3,7 @@
  * before a majority of the servers has it.
  */
 import { describe, expect, it } from 'vitest';
-import { protocolVersions } from '@oxbow/sdk/protocol';
+import { protocolVersions } from '@oxbow/sdk/internal';
 import { entryOf, GroupMember } from './testing/group-member.js';
 import { replicaOf, spaceOf, TestClient } from './testing/test-server.js';
 

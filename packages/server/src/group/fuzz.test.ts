@@ -3,8 +3,7 @@
  * The messages are made from a seed, so a failure can be repeated; the error contains the message.
  */
 import { describe, expect, it } from 'vitest';
-import { encodeMessage, protocolVersions } from '@oxbow/sdk/protocol';
-import type { Message, Update } from '@oxbow/sdk/protocol';
+import { encodeMessage, protocolVersions, type Message, type Update } from '@oxbow/sdk/internal';
 import { randomFor, runs } from '../../../../test/chance.js';
 import { HISTORY, replicaOf, spaceOf, TestServer } from './testing/test-server.js';
 import type { TestClient } from './testing/test-server.js';

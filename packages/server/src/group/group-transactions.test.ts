@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Update } from '@oxbow/sdk/protocol';
+import type { Update } from '@oxbow/sdk/internal';
 import { MAP_SPACE } from '../cluster/placement/map-space.js';
 import { datedHistory, withRecovery } from '../space/ledger/history-ids.js';
 import { remarkIn } from '../space/review.js';

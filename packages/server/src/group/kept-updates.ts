@@ -6,10 +6,10 @@
  * The node deletes what the answer does not list as waiting. So the answer comes only when the
  * commits are chosen, and in doubt an update waits.
  */
-import { decodeUpdate, isForeign, OxbowError } from '@oxbow/sdk/protocol';
-import type {
-  KeptFile, ReplicaId, SignedUpdate, SpaceId, Update, UpdateId,
-} from '@oxbow/sdk/protocol';
+import {
+  decodeUpdate, isForeign, OxbowError, type KeptFile, type ReplicaId, type SignedUpdate,
+  type SpaceId, type Update, type UpdateId,
+} from '@oxbow/sdk/internal';
 import type { Certifier } from '../clients/certifier.js';
 import { isTooDeep } from '../clients/nesting.js';
 import type { SpaceActor } from '../space/actor.js';

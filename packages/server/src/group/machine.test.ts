@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { OxbowError, PROTOCOL_NEWEST, type Message } from '@oxbow/sdk/protocol';
+import { OxbowError, PROTOCOL_NEWEST, type Message } from '@oxbow/sdk/internal';
 import { isAtLength } from '../../../../test/chance.js';
 import { SERVER_REPLICA } from '../space/running/migrate.js';
 import { testApp } from './testing/test-app.js';

@@ -6,7 +6,7 @@
  *
  * This file shares each turn among the clients. `group.ts` handles their updates.
  */
-import type { Hello, OxbowError, SpaceId } from '@oxbow/sdk/protocol';
+import type { Hello, OxbowError, SpaceId } from '@oxbow/sdk/internal';
 import type { LogLeadership } from '../log/commit-log.js';
 import type { Erased } from '../space/store/erasure.js';
 import type { LoadedSpace } from '../space/store/loaded-rows.js';

@@ -6,8 +6,9 @@
  * All pending updates of a device in one space share one allowance, because a peer could otherwise
  * hold up each of them in turn. Only the time in which the device keeps asking is counted.
  */
-import { limits, profileOf, updateKey } from '@oxbow/sdk/protocol';
-import type { Predecessor, SpaceId, Update } from '@oxbow/sdk/protocol';
+import {
+  limits, profileOf, updateKey, type Predecessor, type SpaceId, type Update,
+} from '@oxbow/sdk/internal';
 import { PAUSE_MAX_MS } from '../space/shown/awaited-peers.js';
 
 /** This leaves time for one more refusal and the commit, before `replica.sync` gives up. */

@@ -15,10 +15,10 @@
  * If a predecessor does not come, the update goes back to its sender, who knows why. Only the wait
  * for a peer's update also has a bound here (peer-patience.ts).
  */
-import { refusalByPredecessors } from '@oxbow/sdk/model';
-import type { Standing } from '@oxbow/sdk/model';
-import { isOfKey, updateKey } from '@oxbow/sdk/protocol';
-import type { Outcome, Predecessor, SpaceId, Update, UpdateId } from '@oxbow/sdk/protocol';
+import {
+  isOfKey, refusalByPredecessors, updateKey, type Outcome, type Predecessor, type SpaceId,
+  type Standing, type Update, type UpdateId,
+} from '@oxbow/sdk/internal';
 import { Inquiry, type AccessRule } from '../space/running/access-rule.js';
 import type { Intake, SpaceActor } from '../space/actor.js';
 import type { Author } from '../space/ledger/author.js';

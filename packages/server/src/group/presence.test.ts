@@ -1,7 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { unchecked } from '@oxbow/sdk/model';
-import { presenceLimits } from '@oxbow/sdk/protocol';
+import { presenceLimits, unchecked } from '@oxbow/sdk/internal';
 import { runs } from '../../../../test/chance.js';
 import { nodeLimits } from '../clients/limits.js';
 import { TestRouter } from '../clients/router/testing/test-router.js';

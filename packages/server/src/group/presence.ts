@@ -3,10 +3,10 @@
  * Nothing of it is logged or saved. A new leader begins without tables, and the clients send their
  * values again when they have opened their spaces there.
  */
-import { encodeOthers, hasLargeValue, presenceLimits, PresenceTable } from '@oxbow/sdk/protocol';
-import type {
-  PresenceFrame, PresenceListener, ReplicaId, SpaceId, TabEntry,
-} from '@oxbow/sdk/protocol';
+import {
+  encodeOthers, hasLargeValue, presenceLimits, PresenceTable, type PresenceFrame,
+  type PresenceListener, type ReplicaId, type SpaceId, type TabEntry,
+} from '@oxbow/sdk/internal';
 import type { Turn } from '../clients/turn.js';
 import type { NodeBudgets } from './parts/budgets.js';
 

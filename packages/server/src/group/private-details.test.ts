@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { encodePeerMessage, signableKey } from '@oxbow/sdk/protocol';
+import { encodePeerMessage, signableKey } from '@oxbow/sdk/internal';
 import { keyNamed, replicaWith, testCertifier } from './testing/test-certifier.js';
 import { spaceOf, TestServer, type TestClient } from './testing/test-server.js';
 

@@ -7,7 +7,7 @@
  * A reservation is only a help: the rows are still compared, so it does no harm if a reservation is
  * refused, ends early or is lost with the leader.
  */
-import type { ReplicaId, SpaceId } from '@oxbow/sdk/protocol';
+import type { ReplicaId, SpaceId } from '@oxbow/sdk/internal';
 import type { Wait } from './group-transactions.js';
 
 /** The longest time for which other clients wait. */

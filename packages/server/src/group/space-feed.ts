@@ -4,16 +4,12 @@
  * client's updates. The server decides the order of commits itself, so it accepts no commits from
  * others.
  */
-import type { RecoveryInfo } from '@oxbow/sdk/internal';
-import { formRowOf, OUTCOME_TABLE } from '@oxbow/sdk/model';
 import {
-  byReplica, cutPages, isDroppedHistory, isForeign, isOfKey, isTabOf, limits, realHistory,
-} from '@oxbow/sdk/protocol';
-import type {
-  BaseSnapshot, CommitEntry, Holder, LedgerLine, Mark, PageRow, Reception, ReplicaId, Row,
-  SnapshotPage, Summary, TentativeRun, Told, Update,
-} from '@oxbow/sdk/protocol';
-import { TRANSACTED_TABLE } from '@oxbow/sdk/several-spaces';
+  byReplica, cutPages, formRowOf, isDroppedHistory, isForeign, isOfKey, isTabOf, limits,
+  OUTCOME_TABLE, realHistory, TRANSACTED_TABLE, type BaseSnapshot, type CommitEntry, type Holder,
+  type LedgerLine, type Mark, type PageRow, type Reception, type RecoveryInfo, type ReplicaId,
+  type Row, type SnapshotPage, type Summary, type TentativeRun, type Told, type Update,
+} from '@oxbow/sdk/internal';
 import type { SpaceActor } from '../space/actor.js';
 import type { Reader } from '../space/begun-snapshots.js';
 import type { Author } from '../space/ledger/author.js';

@@ -3,8 +3,7 @@
  * this round of work. They are not acknowledged while they wait. The protocol limits how much a
  * client may send without an acknowledgement, so the client soon stops sending.
  */
-import type { CallFrame } from '@oxbow/sdk/internal';
-import type { Updates } from '@oxbow/sdk/protocol';
+import type { CallFrame, Updates } from '@oxbow/sdk/internal';
 
 export interface WaitingMessage {
   readonly message: Updates | CallFrame;

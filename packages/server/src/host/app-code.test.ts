@@ -1,11 +1,12 @@
 /**
- * Each kind of app code that does not end, on a real server. test/servers/ways has mutations on all ways.
+ * Each kind of app code that does not end, on a real server. test/servers/ways has mutations on all
+ * ways.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { AppDefinition } from '@oxbow/sdk/model';
+import type { AppDefinition } from '@oxbow/sdk/internal';
 import { defineApp, memory, mutation, openReplica, reject, server, table, unchecked } from '@oxbow/sdk/node';
 import { expect, onTestFinished, test } from 'vitest';
 import { createServer } from './create-server.js';

@@ -3,7 +3,7 @@
  * logs whom it refuses.
  */
 import type { IncomingMessage, RequestListener } from 'node:http';
-import { limits } from '@oxbow/sdk/protocol';
+import { limits } from '@oxbow/sdk/internal';
 import { answerAdmin, type AdminOptions } from '../admin/admin-http.js';
 import { listenHttp, type HttpOptions, type HttpServer } from '../admin/http.js';
 import { socketLimits } from '../clients/limits.js';

@@ -6,7 +6,7 @@
  * only commits whose outcomes are in the rows (space/ledger/outcomes.ts). So it names the spaces
  * that lack those, their leader writes them, and all nodes delete the commits in their next round.
  */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import type { NodeLimits } from '../clients/limits.js';
 import { OpenQuestions } from '../cluster/open-questions.js';
 import { MAP_SPACE } from '../cluster/placement/map-space.js';

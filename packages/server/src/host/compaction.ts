@@ -6,7 +6,7 @@
  * A step may take an hour, so no timeout could tell a slow node from a dead one. The node that has
  * got the command therefore repeats its question until the answer says that the step has ended.
  */
-import { errorMessage } from '@oxbow/sdk/protocol';
+import { errorMessage } from '@oxbow/sdk/internal';
 import { allDone } from '../clients/all-done.js';
 import type { HostClock } from '../drivers/process/host-clock.js';
 import type { StateSizes } from '../engine/engine.js';

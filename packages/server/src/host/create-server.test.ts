@@ -6,8 +6,9 @@ import { join } from 'node:path';
 import { SignJWT } from 'jose';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
-import { defineApp } from '@oxbow/sdk/model';
-import { limits, type CommitEntry, type Message, type SpaceId } from '@oxbow/sdk/protocol';
+import {
+  defineApp, limits, type CommitEntry, type Message, type SpaceId,
+} from '@oxbow/sdk/internal';
 import { backupData, restoreData } from '../backup/backup-data.js';
 import { silentLogger, type Logger } from '../drivers/process/log.js';
 import { RawClient } from '../drivers/testing/raw-client.js';

@@ -1,6 +1,6 @@
 /** Carries out what operators ask of a node about files, and looks at the store for `doctor`. */
 import { createHash } from 'node:crypto';
-import { invariant, OxbowError, type Piece, type SpaceId } from '@oxbow/sdk/protocol';
+import { invariant, OxbowError, type Piece, type SpaceId } from '@oxbow/sdk/internal';
 import type { FileOrders } from '../admin/admin-http.js';
 import type { Finding } from '../admin/finding.js';
 import { called, changed } from '../backup/file-copying.js';

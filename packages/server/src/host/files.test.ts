@@ -2,8 +2,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
-import { FILE_TABLE } from '@oxbow/sdk/model';
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import { FILE_TABLE, type SpaceId } from '@oxbow/sdk/internal';
 import { bytesFrom, randomFor } from '../../../../test/chance.js';
 import type { Claims } from '../clients/outputs.js';
 import { silentLogger } from '../drivers/process/log.js';

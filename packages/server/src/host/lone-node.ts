@@ -6,8 +6,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { defineApp } from '@oxbow/sdk/model';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { defineApp, OxbowError } from '@oxbow/sdk/internal';
 import type { OrderResult, SpaceOrder } from '../cluster/outputs.js';
 import { lockData } from '../drivers/disk/data-lock.js';
 import { memberNotes } from '../drivers/disk/member-note.js';

@@ -1,7 +1,6 @@
 /** Joins the machines for files (files/) to a node: its engine, its questions and its clock. */
 import { createHash, createHmac } from 'node:crypto';
-import type { AppDefinition } from '@oxbow/sdk/model';
-import { fileRules, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import { fileRules, OxbowError, type AppDefinition, type SpaceId } from '@oxbow/sdk/internal';
 import { allDone } from '../clients/all-done.js';
 import type { ServingEngine } from '../engine/engine.js';
 import type { ChunkStore, Done } from '../files/chunk-store.js';

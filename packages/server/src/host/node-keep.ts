@@ -5,7 +5,7 @@
  */
 import {
   isKeepHello, KEEP_FEATURE, KEEP_PREFIX, OxbowError, type ReplicaId, type SpaceId,
-} from '@oxbow/sdk/protocol';
+} from '@oxbow/sdk/internal';
 import { allDone } from '../clients/all-done.js';
 import { ConnectionTable } from '../clients/connection-table.js';
 import type { NodeLimits } from '../clients/limits.js';

@@ -8,7 +8,7 @@
  *
  * It touches neither network nor disk nor clock by itself, so the simulation runs it unchanged.
  */
-import type { OxbowError, SpaceId } from '@oxbow/sdk/protocol';
+import type { OxbowError, SpaceId } from '@oxbow/sdk/internal';
 import { allDone } from '../clients/all-done.js';
 import type { NodeLimits } from '../clients/limits.js';
 import { EVERYBODY } from '../clients/renewal.js';

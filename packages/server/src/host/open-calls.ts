@@ -1,6 +1,6 @@
 /** Builds the routes for calls over HTTP from the option `calls`. */
 import { randomUUID } from 'node:crypto';
-import { OxbowError, type ReplicaId } from '@oxbow/sdk/protocol';
+import { OxbowError, type ReplicaId } from '@oxbow/sdk/internal';
 import { BodyMemory } from '../calls/body-memory.js';
 import { CallRoutes } from '../calls/call-routes.js';
 import { offersOf } from '../calls/offers.js';

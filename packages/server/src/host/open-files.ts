@@ -1,6 +1,6 @@
 /** Chooses where a server keeps files, and the secret from which it makes their tickets. */
 import { randomBytes } from 'node:crypto';
-import { invariant, OxbowError } from '@oxbow/sdk/protocol';
+import { invariant, OxbowError } from '@oxbow/sdk/internal';
 import { changed } from '../backup/file-copying.js';
 import type { NodeLimits } from '../clients/limits.js';
 import { noteFile } from '../drivers/disk/note-file.js';

@@ -1,6 +1,6 @@
 /** Checks the option `keep`, and chooses the folder in which a node keeps updates. */
 import { createHash } from 'node:crypto';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { CLUSTER_NODES_MAX } from '../cluster/node-list.js';
 import { FolderStore, keptIn } from '../drivers/files/folder-store.js';
 import type { Quorum } from '../keep/surroundings.js';

@@ -5,7 +5,7 @@
  * Each node stores the end, even if the time has simply run out, because it may be restarted with
  * a longer `--recovery-wait`.
  */
-import { isRecoveringHistory } from '@oxbow/sdk/protocol';
+import { isRecoveringHistory } from '@oxbow/sdk/internal';
 import type { NodeBudgets } from '../group/parts/budgets.js';
 import { totalOf, type RecoveryEnd, type RecoveryStatus } from '../group/parts/recovery-period.js';
 import { allDone } from '../clients/all-done.js';

@@ -3,7 +3,7 @@
  * The first is used, and both are accepted. So nodes and clients can move to a new value one after
  * the other (docs/operate/secrets.md).
  */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { adminTokenOf, mustAdminToken } from '../admin/admin-http.js';
 import type { S3Options } from '../drivers/files/s3-options.js';
 import { mustKey } from '../drivers/node-links/node-links.js';

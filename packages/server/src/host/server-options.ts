@@ -2,8 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Http2ServerRequest, Http2ServerResponse } from 'node:http2';
 import type { Duplex } from 'node:stream';
-import type { AppDefinition } from '@oxbow/sdk/model';
-import type { OxbowError } from '@oxbow/sdk/protocol';
+import type { AppDefinition, OxbowError } from '@oxbow/sdk/internal';
 import type { NodeLimits } from '../clients/limits.js';
 import type { S3Options } from '../drivers/files/s3-options.js';
 import type { Logger } from '../drivers/process/log.js';

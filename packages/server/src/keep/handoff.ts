@@ -3,7 +3,7 @@
  * are any. The leader's ledger drops the copies that other nodes and devices bring. A file goes
  * only when the leader has said that none of its updates waits any more, and never by age.
  */
-import { isRevokedBy, type SpaceId, type StoredFile } from '@oxbow/sdk/protocol';
+import { isRevokedBy, type SpaceId, type StoredFile } from '@oxbow/sdk/internal';
 import { allDone } from '../clients/all-done.js';
 import { CONTEXT_AHEAD, type Brought } from '../group/kept-updates.js';
 import type { Shelf, Shelved } from './shelf.js';

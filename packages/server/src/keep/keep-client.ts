@@ -8,7 +8,7 @@ import {
   decodeCertificate, decodeKeepQuestion, encodeKeepFrame, isKeepQuestion, isRevokedBy, limits,
   signableCertificate,
   type Certificate, type FoundFile, type KeepFind, type KeepPut, type Signed,
-} from '@oxbow/sdk/protocol';
+} from '@oxbow/sdk/internal';
 import type { ClientConnection, ClientHandler } from '../clients/connection.js';
 import type { Claims } from '../clients/outputs.js';
 import { asks, rightTo } from '../clients/rights.js';

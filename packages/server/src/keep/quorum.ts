@@ -3,7 +3,7 @@
  * whichever these are now. The members of the space's group would not do, because most of them are
  * away.
  */
-import type { FoundFile, NameAndVersion, SpaceId, StoredFile } from '@oxbow/sdk/protocol';
+import type { FoundFile, NameAndVersion, SpaceId, StoredFile } from '@oxbow/sdk/internal';
 import { Ring } from '../cluster/placement/ring.js';
 import { hashOf } from '../cluster/placement/space-hash.js';
 import { unavailable, type KeepRefusal, type Surroundings } from './surroundings.js';

@@ -6,7 +6,7 @@
 import {
   decodeStoredFile, OxbowError,
   type FoundFile, type KeptOwner, type NameAndVersion, type SpaceId, type StoredFile,
-} from '@oxbow/sdk/protocol';
+} from '@oxbow/sdk/internal';
 import type { Folder } from '../files/chunk-store.js';
 import { inTurn } from '../files/in-turn.js';
 import { unavailable, type KeepRefusal, type Surroundings } from './surroundings.js';

@@ -7,7 +7,7 @@
  *
  * This file has what these parts need of their node, and what nodes ask each other.
  */
-import type { FoundFile, NameAndVersion, SpaceId, StoredFile } from '@oxbow/sdk/protocol';
+import type { FoundFile, NameAndVersion, SpaceId, StoredFile } from '@oxbow/sdk/internal';
 import type { Certifier } from '../clients/certifier.js';
 import type { ConnectionOutputs, Counter } from '../clients/outputs.js';
 import type { ChunkStore } from '../files/chunk-store.js';

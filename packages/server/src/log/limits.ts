@@ -1,5 +1,5 @@
 /** How much a group may propose to a `CommitLog`. */
-import { limits as protocolLimits } from '@oxbow/sdk/protocol';
+import { limits as protocolLimits } from '@oxbow/sdk/internal';
 import { paxosLimits, TIMESTAMP_ROOM } from '../paxos/data/limits.js';
 
 export const logLimits = {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { readBatch } from '@oxbow/sdk/protocol';
+import { readBatch } from '@oxbow/sdk/internal';
 import { encodeWord, isWord, wordFields } from './log-format.js';
 
 const payload = encodeWord({ word: 'greet', space: 'team' });

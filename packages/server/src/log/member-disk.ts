@@ -11,7 +11,7 @@
  * reached that slot. It begins with the oldest run. So whatever the order of the slots, the log may
  * keep too much, but never too little.
  */
-import { invariant } from '@oxbow/sdk/protocol';
+import { invariant } from '@oxbow/sdk/internal';
 import { readRecord, recordSize, writeRecord } from '../paxos/codec/record-codec.js';
 import { compareBallots } from '../paxos/data/ballot.js';
 import type { Ballot } from '../paxos/data/ballot.js';

@@ -1,4 +1,4 @@
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { describe, expect, it } from 'vitest';
 import { encodeMessage } from '../paxos/codec/message-codec.js';
 import { LogTrio, memberAt } from './testing/log-trio.js';

@@ -8,7 +8,7 @@
  * A ballot is one attempt of a member to lead the group. "The state" means the tables on disk that
  * result from the chosen commands.
  */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { isSameBallot } from './data/ballot.js';
 import type { Ballot, MemberId } from './data/ballot.js';
 import { findMember, isVoter } from './data/configuration.js';

@@ -3,7 +3,7 @@
  * node's disk yet. In group 0 it has the map. In every group it has the group's last seal. A new
  * leader must know both before it executes anything.
  */
-import type { CommitEntry } from '@oxbow/sdk/protocol';
+import type { CommitEntry } from '@oxbow/sdk/internal';
 import { MapRows } from '../cluster/placement/map-app.js';
 import { MAP_SPACE } from '../cluster/placement/map-space.js';
 import type { HostClock } from '../drivers/process/host-clock.js';

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
-import type { CommitEntry, SpaceId } from '@oxbow/sdk/protocol';
+import type { CommitEntry, SpaceId } from '@oxbow/sdk/internal';
 import { MAP_SPACE } from '../cluster/placement/map-space.js';
 import { silentLogger } from '../drivers/process/log.js';
 import type { StateExport } from '../snapshots/state-transfer.js';

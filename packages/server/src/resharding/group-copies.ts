@@ -5,7 +5,7 @@
  * crash, an incomplete copy does not count, and `StateFile` deletes it at the next start.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { COPY_SLOT } from '../cluster/placement/partition-map.js';
 import type { Logger } from '../drivers/process/log.js';
 import { GroupPart, groupRecord } from '../store/lmdb/group-part.js';

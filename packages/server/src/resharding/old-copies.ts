@@ -3,7 +3,7 @@
  * away. Its leader orders all members to delete them (space/store/moved-spaces.ts). The others only
  * watch for the end, because an erasure is not complete while a node has such a copy.
  */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import {
   COPY_SLOT, slotsOf, type PartitionMap, type PartitionMapRows,
 } from '../cluster/placement/partition-map.js';

@@ -26,7 +26,7 @@
  *
  * This file is the part of a node that knows its groups, and seals those that it leads.
  */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import type { Progress } from '../cluster/placement/intention.js';
 import { MAP_SPACE } from '../cluster/placement/map-space.js';
 import { NO_SHARE, WHOLE_RING, type Share } from '../cluster/placement/space-hash.js';

@@ -12,7 +12,7 @@
  */
 import {
   appliedEntry, decodeEntry, invariant, type CommitEntry, type SpaceId,
-} from '@oxbow/sdk/protocol';
+} from '@oxbow/sdk/internal';
 import { MapRows } from '../cluster/placement/map-app.js';
 import { MAP_SPACE } from '../cluster/placement/map-space.js';
 import type { MovedSpaces } from '../space/store/moved-spaces.js';

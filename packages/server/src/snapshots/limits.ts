@@ -2,7 +2,7 @@
  * Limits for copying all data of one server to another, and for comparing it. The data is sent in
  * chunks. `checkTransferLimits` makes sure that the limits fit together.
  */
-import { invariant } from '@oxbow/sdk/protocol';
+import { invariant } from '@oxbow/sdk/internal';
 
 export interface TransferLimits {
   /** The approximate size of a chunk. A row that is larger is sent as a chunk of its own. */

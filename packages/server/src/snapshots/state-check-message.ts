@@ -3,7 +3,7 @@
  * because they are rare and small. The same connections also carry binary messages, which never
  * begin with a brace.
  */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import type { CheckMessage } from './state-check.js';
 
 /** Longer messages are invalid. */

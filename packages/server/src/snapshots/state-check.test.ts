@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { encodeBatch } from '@oxbow/sdk/protocol';
+import { encodeBatch } from '@oxbow/sdk/internal';
 import { runs } from '../../../../test/chance.js';
 import type { MemberId } from '../paxos/data/ballot.js';
 import type { Configuration } from '../paxos/data/configuration.js';

@@ -7,7 +7,7 @@
  * lost, the copy continues after the last written chunk, as long as the other server still has its
  * snapshot. Otherwise it starts again.
  */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { crc32 } from '../log/wal/crc32.js';
 import type { TransferLimits } from './limits.js';
 import { WITH_PAST, type RefusalCode, type StateMessage } from './state-message.js';

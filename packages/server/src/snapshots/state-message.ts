@@ -3,7 +3,7 @@
  * they were sent. If the connection is lost, so are the messages on their way. `fetch` is the
  * number of the receiver's attempt, so that late messages of an earlier attempt can be ignored.
  */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { FieldReader } from '../paxos/codec/field-reader.js';
 import { FieldSizer, FieldWriter, type Fields } from '../paxos/codec/fields.js';
 import { transferLimits } from './limits.js';

@@ -5,7 +5,7 @@
  * sends only a few chunks before the receiver has written them, so a receiver with a slow disk
  * takes no memory here.
  */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { crc32 } from '../log/wal/crc32.js';
 import type { TransferLimits } from './limits.js';
 import { WITH_PAST, type RefusalCode, type StateMessage } from './state-message.js';

@@ -1,7 +1,9 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { CommitEntry, ReplicaId, SpaceId, Update, UpdateId } from '@oxbow/sdk/protocol';
-import { decodeUpdate, encodeUpdate, limits } from '@oxbow/sdk/protocol';
+import {
+  decodeUpdate, encodeUpdate, limits, type CommitEntry, type ReplicaId, type SpaceId, type Update,
+  type UpdateId,
+} from '@oxbow/sdk/internal';
 import { runs } from '../../../../test/chance.js';
 import { testApp } from '../group/testing/test-app.js';
 import { SpaceActor } from './actor.js';

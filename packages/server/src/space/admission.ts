@@ -2,10 +2,10 @@
  * The first step of an update on the server: is it the next one of its replica, and may that
  * replica write here at all? This needs no rows and runs no mutation.
  */
-import { canRunFaithfully } from '@oxbow/sdk/internal';
-import { isNewer, type AppDefinition } from '@oxbow/sdk/model';
-import { calledAt, limits as protocolLimits } from '@oxbow/sdk/protocol';
-import type { ReplicaId, SpaceId, Update } from '@oxbow/sdk/protocol';
+import {
+  calledAt, canRunFaithfully, isNewer, limits as protocolLimits, type AppDefinition, type ReplicaId,
+  type SpaceId, type Update,
+} from '@oxbow/sdk/internal';
 import type { Author } from './ledger/author.js';
 import type { CallKey } from './ledger/call-keys.js';
 import { historyKnownBy, isMadeBefore, SPACE_DELETED, type Deletion } from './store/erasure.js';

@@ -5,7 +5,7 @@
  *
  * An erasure closes the space, so no snapshot outlives one.
  */
-import type { ReplicaId } from '@oxbow/sdk/protocol';
+import type { ReplicaId } from '@oxbow/sdk/internal';
 import type { StateSnapshot } from './given-snapshot.js';
 
 /** Each commit visits all snapshots. Clients that begin between the same two commits share one. */

@@ -3,8 +3,7 @@
  * ahead of the log, and a client must get only commits that are chosen. So a snapshot may be taken
  * now, and given later.
  */
-import { invariant } from '@oxbow/sdk/protocol';
-import type { ReplicaId } from '@oxbow/sdk/protocol';
+import { invariant, type ReplicaId } from '@oxbow/sdk/internal';
 import { BegunSnapshots } from './begun-snapshots.js';
 import { GivenSnapshot, type StateSnapshot } from './given-snapshot.js';
 

@@ -1,11 +1,8 @@
 /** What a commit may contain, and how large it may be. */
-import type { AppDefinition } from '@oxbow/sdk/model';
-import { copyCommit } from '@oxbow/sdk/internal';
 import {
-  encodeEffects, encodeEntry, invariant, limits as protocolLimits, MadeEntry,
-} from '@oxbow/sdk/protocol';
-import type { CommitEntry, Parts, Update } from '@oxbow/sdk/protocol';
-import { TRANSACT } from '@oxbow/sdk/several-spaces';
+  copyCommit, encodeEffects, encodeEntry, invariant, limits as protocolLimits, MadeEntry, TRANSACT,
+  type AppDefinition, type CommitEntry, type Parts, type Update,
+} from '@oxbow/sdk/internal';
 import { BATCH_HEAD_CHARS } from '../log/limits.js';
 import { withKeyTime } from './ledger/call-keys.js';
 import { NO_EFFECTS, type Decision, type PartsElsewhere } from './decision.js';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/model';
+import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/internal';
 import { nodeLimits } from '../clients/limits.js';
 import { replicaOf, spaceOf } from '../group/testing/test-server.js';
 import { SpaceActor } from './actor.js';

@@ -3,9 +3,10 @@
  * row far behind the one in which the id begins, and rows name only their successors. To avoid
  * reading a whole text for each keystroke, we keep the backward links of the texts that are edited.
  */
-import { mayBeInsideId, textIdReader, textLinkOf, type TextLink } from '@oxbow/sdk/internal';
-import { keyText, type Tables } from '@oxbow/sdk/model';
-import { OxbowError, type Effect, type FileId, type KeyText } from '@oxbow/sdk/protocol';
+import {
+  keyText, mayBeInsideId, OxbowError, textIdReader, textLinkOf, type Effect, type FileId,
+  type KeyText, type Tables, type TextLink,
+} from '@oxbow/sdk/internal';
 
 export class EditedTexts {
   readonly #tables: Tables;

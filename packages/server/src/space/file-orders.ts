@@ -3,8 +3,7 @@
  * that it has read or written for the answer is chosen. Orders and answers travel as JSON, and
  * each order may be repeated.
  */
-import type { FileRow } from '@oxbow/sdk/model';
-import type { FileCode, FileId, SpaceId } from '@oxbow/sdk/protocol';
+import type { FileCode, FileId, FileRow, SpaceId } from '@oxbow/sdk/internal';
 
 export type FileOrder =
   | { readonly kind: 'find'; readonly id: FileId }

@@ -7,9 +7,7 @@
  * are committed by the time the client connects again. A new copy of the rows would include them.
  * So this client gets the old copy again, as long as the server still has all commits after it.
  */
-import type { Tables } from '@oxbow/sdk/model';
-import { limits, profileOf, tabId } from '@oxbow/sdk/protocol';
-import type { ReplicaId } from '@oxbow/sdk/protocol';
+import { limits, profileOf, tabId, type ReplicaId, type Tables } from '@oxbow/sdk/internal';
 import type { LedgerCopy } from './ledger/ledger.js';
 import type { SpaceHead } from './store/state-store.js';
 

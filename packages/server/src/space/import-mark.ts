@@ -6,8 +6,7 @@
  * No client may see these commits, or the space before the last of them. So the space is closed
  * until then, and its kept log begins there: all clients get a base.
  */
-import { keyText, type Reader } from '@oxbow/sdk/model';
-import type { Effect } from '@oxbow/sdk/protocol';
+import { keyText, type Effect, type Reader } from '@oxbow/sdk/internal';
 
 export const IMPORT_TABLE = '.import';
 /** The name of the commits that write rows. No mutation has a dot in its name. */

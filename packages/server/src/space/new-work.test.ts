@@ -1,5 +1,4 @@
-import { defineApp, keyText, table, Tables } from '@oxbow/sdk/model';
-import type { Effect } from '@oxbow/sdk/protocol';
+import { defineApp, keyText, table, Tables, type Effect } from '@oxbow/sdk/internal';
 import { describe, expect, it } from 'vitest';
 import { datedHistory, withRecovery } from './ledger/history-ids.js';
 import { NewWork } from './new-work.js';

@@ -7,9 +7,10 @@
  * A recovering history never ends, so rows are listed only at first. After that, a single row says
  * that the space has new work, and every latecomer is told.
  */
-import { isCoordination, isShownTable, wasCommitted } from '@oxbow/sdk/internal';
-import { PRIMARY, sameValue, type Reader } from '@oxbow/sdk/model';
-import { calledAt, isRecoveringHistory, type Effect, type Update } from '@oxbow/sdk/protocol';
+import {
+  calledAt, isCoordination, isRecoveringHistory, isShownTable, PRIMARY, sameValue, wasCommitted,
+  type Effect, type Reader, type Update,
+} from '@oxbow/sdk/internal';
 import { begunMs } from './ledger/history-ids.js';
 import { KEPT_MS, OVERTAKEN_TABLE, type Overtaken, type Position } from './shown/overtaken.js';
 

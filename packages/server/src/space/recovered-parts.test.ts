@@ -1,6 +1,7 @@
 /** What a space does with the rows that a recovered update of another space writes to it. */
-import { defineApp, keyText, table } from '@oxbow/sdk/model';
-import type { Effect, ReplicaId, SpaceId } from '@oxbow/sdk/protocol';
+import {
+  defineApp, keyText, table, type Effect, type ReplicaId, type SpaceId,
+} from '@oxbow/sdk/internal';
 import { describe, expect, it } from 'vitest';
 import type { Visit } from '../transactions/message.js';
 import { SpaceActor } from './actor.js';

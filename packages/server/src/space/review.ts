@@ -5,16 +5,11 @@
  * it also reaches an author who gets all rows instead. See docs/internals/identity.md.
  */
 import {
-  hashOfRows, isCoordination, isSameOutcome, isShownTable, remarkKey, wasCommittedIn, type Remark,
+  byReplica, calledAt, hashOfRows, invariant, isCoordination, isOfKey, isRecoveringHistory,
+  isSameOutcome, isShownTable, limits, OUTCOME_TABLE, remarkKey, wasCommittedIn, type AppDefinition,
+  type CommitEntry, type Effect, type Reader, type ReadSet, type Remark, type Row, type SpaceId,
+  type Standing, type Update, type UpdateId, type VersionVector,
 } from '@oxbow/sdk/internal';
-import { OUTCOME_TABLE } from '@oxbow/sdk/model';
-import type { AppDefinition, Reader, ReadSet, Standing } from '@oxbow/sdk/model';
-import {
-  byReplica, calledAt, invariant, isOfKey, isRecoveringHistory, limits,
-} from '@oxbow/sdk/protocol';
-import type {
-  CommitEntry, Effect, Row, SpaceId, Update, UpdateId, VersionVector,
-} from '@oxbow/sdk/protocol';
 import type { Made, Visit } from '../transactions/message.js';
 import { instead, rejected, TOO_LATE, type Decision } from './decision.js';
 import type { Author } from './ledger/author.js';

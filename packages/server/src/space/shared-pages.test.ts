@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { cutPages, type PageRow } from '@oxbow/sdk/protocol';
+import { cutPages, type PageRow } from '@oxbow/sdk/internal';
 import { runs } from '../../../../test/chance.js';
 import { SharedPages } from './shared-pages.js';
 import { CacheRoom } from './store/cache-room.js';

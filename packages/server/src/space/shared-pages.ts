@@ -3,8 +3,9 @@
  * space, nearly every client gets another snapshot, so a page is recognized by its rows instead: a
  * row object never changes, and snapshots share the rows that no commit has replaced.
  */
-import { cutPages, encodeRows, invariant } from '@oxbow/sdk/protocol';
-import type { PageRow, Row, SnapshotPage } from '@oxbow/sdk/protocol';
+import {
+  cutPages, encodeRows, invariant, type PageRow, type Row, type SnapshotPage,
+} from '@oxbow/sdk/internal';
 import { rowBytes, valueBytes } from '../transactions/row-bytes.js';
 import { Cache, type CacheRoom } from './store/cache-room.js';
 

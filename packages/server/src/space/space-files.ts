@@ -5,11 +5,10 @@
  * the mark. So a mark proves that no row has named the file since, not even between two searches,
  * and that no read of the past since then can find its id.
  */
-import { textIdReader, textLinkOf } from '@oxbow/sdk/internal';
-import { FILE_TABLE, fileKey, fileOfRow, keyText } from '@oxbow/sdk/model';
-import type { FileRow, Tables } from '@oxbow/sdk/model';
-import { encodeEffects, encodeRow, fileIdsIn, limits, sizeOfFile } from '@oxbow/sdk/protocol';
-import type { Effect, FileId, Row } from '@oxbow/sdk/protocol';
+import {
+  encodeEffects, encodeRow, FILE_TABLE, fileIdsIn, fileKey, fileOfRow, keyText, limits, sizeOfFile,
+  textIdReader, textLinkOf, type Effect, type FileId, type FileRow, type Row, type Tables,
+} from '@oxbow/sdk/internal';
 import { EditedTexts, textLinkIn } from './edited-texts.js';
 
 /** The name of the commits that write these rows. No mutation has a dot in its name. */

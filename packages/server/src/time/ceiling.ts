@@ -4,7 +4,7 @@
  * never seems to go back. The ceiling is raised ahead of the clock, about once in the life of a
  * sample. If the disk is too slow for that, the timekeeper must not answer.
  */
-import { invariant } from '@oxbow/sdk/protocol';
+import { invariant } from '@oxbow/sdk/internal';
 import type { TimeLimits } from './limits.js';
 
 /**

@@ -2,7 +2,7 @@
  * All durations and tolerances of the cluster's time, in microseconds. Most of them follow from how
  * long a sample counts, so that they always fit together.
  */
-import { invariant } from '@oxbow/sdk/protocol';
+import { invariant } from '@oxbow/sdk/internal';
 
 export interface TimeLimits {
   /** How often a node asks each timekeeper for its clock. The host must call `tick` this often. */

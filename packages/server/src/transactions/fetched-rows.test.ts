@@ -1,5 +1,4 @@
-import { ALL, defineApp, each, PRIMARY, table, Tables } from '@oxbow/sdk/model';
-import type { Reader } from '@oxbow/sdk/model';
+import { ALL, defineApp, each, PRIMARY, table, Tables, type Reader } from '@oxbow/sdk/internal';
 import { describe, expect, it } from 'vitest';
 import { FetchedRows, find } from './fetched-rows.js';
 import { seenApp } from './testing/seen-app.js';

@@ -10,9 +10,10 @@
  * harm: before the update is committed, the leader of the space compares all rows that were read
  * with the present ones.
  */
-import { ALL, FORM_TABLE, Hits, isInRange, PRIMARY } from '@oxbow/sdk/model';
-import type { IndexHit, Range, RangeRead, Reader } from '@oxbow/sdk/model';
-import type { Effect, KeyText, Row } from '@oxbow/sdk/protocol';
+import {
+  ALL, FORM_TABLE, Hits, isInRange, PRIMARY, type Effect, type IndexHit, type KeyText, type Range,
+  type RangeRead, type Reader, type Row,
+} from '@oxbow/sdk/internal';
 import { rowBytes } from './row-bytes.js';
 
 /** A row or a range that a mutation reads. */

@@ -3,8 +3,7 @@
  * A space can be held as the home of a transaction, and then its leader waits for votes. Or it is
  * held for the home in another group, and then its leader waits for the decision.
  */
-import { invariant } from '@oxbow/sdk/protocol';
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import { invariant, type SpaceId } from '@oxbow/sdk/internal';
 
 export class HeldSpaces {
   /** The key of the transaction (`keyOf`) that holds the space. */

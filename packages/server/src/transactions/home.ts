@@ -6,9 +6,9 @@
  * ends the attempt. Afterwards the other groups are told until all of them have confirmed.
  * Lenders (lender.ts) confirm nothing, because their commits are written with that of the home.
  */
-import { invariant, updateKey } from '@oxbow/sdk/protocol';
-import type { Parts, SpaceId, UpdateId } from '@oxbow/sdk/protocol';
-import { digestOf } from '@oxbow/sdk/several-spaces';
+import {
+  digestOf, invariant, updateKey, type Parts, type SpaceId, type UpdateId,
+} from '@oxbow/sdk/internal';
 import { FetchedRows, formOf, FORM } from './fetched-rows.js';
 import type { HeldSpaces } from './held-spaces.js';
 import type { Committed, Delivered } from './log-records.js';

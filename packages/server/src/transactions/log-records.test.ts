@@ -1,4 +1,4 @@
-import type { ReplicaId, SpaceId } from '@oxbow/sdk/protocol';
+import type { ReplicaId, SpaceId } from '@oxbow/sdk/internal';
 import { expect, it } from 'vitest';
 import { isWord, wordFields } from '../log/log-format.js';
 import { decodeLogEntry, encodeLogEntry } from './log-records.js';

@@ -13,9 +13,10 @@
  * The parts of an entry take effect in this order: all records except `prepared`, the commits, and
  * then `prepared`. So nothing else of a space may follow its `prepared` in the same entry.
  */
-import { exactJson } from '@oxbow/sdk/internal';
-import { decodeEffects, encodeBatch, encodeEffects, readBatch } from '@oxbow/sdk/protocol';
-import type { Effect, EntryBatch, Parts, SpaceId } from '@oxbow/sdk/protocol';
+import {
+  decodeEffects, encodeBatch, encodeEffects, exactJson, readBatch, type Effect, type EntryBatch,
+  type Parts, type SpaceId,
+} from '@oxbow/sdk/internal';
 import { logNewer, TRANSACTIONS_MARK } from '../log/log-format.js';
 import type { TransactionId } from './message.js';
 

@@ -5,11 +5,10 @@
  *
  * A message is a line of JSON. If it contains rows or a commit, they follow on a second line.
  */
-import { exactJson } from '@oxbow/sdk/internal';
-import type { Standing } from '@oxbow/sdk/model';
-import { decodeEffects, decodeEntry, encodeEffects, encodeEntry } from '@oxbow/sdk/protocol';
-import type { CommitEntry, Effect, SpaceId, UpdateId } from '@oxbow/sdk/protocol';
-import type { NamedRows } from '@oxbow/sdk/several-spaces';
+import {
+  decodeEffects, decodeEntry, encodeEffects, encodeEntry, exactJson, type CommitEntry, type Effect,
+  type NamedRows, type SpaceId, type Standing, type UpdateId,
+} from '@oxbow/sdk/internal';
 import type { FoundRange, Want } from './fetched-rows.js';
 
 /** One attempt to commit an update over spaces of several groups. */

@@ -6,9 +6,7 @@
  * hold, because only the home knows whether the transaction is committed. No timeout ends it.
  * If all groups share a database, the lender (lender.ts) has the space during this time.
  */
-import { OxbowError } from '@oxbow/sdk/protocol';
-import type { Effect, SpaceId } from '@oxbow/sdk/protocol';
-import { digestOf } from '@oxbow/sdk/several-spaces';
+import { digestOf, OxbowError, type Effect, type SpaceId } from '@oxbow/sdk/internal';
 import { find } from './fetched-rows.js';
 import type { HeldSpaces } from './held-spaces.js';
 import type { Lender } from './lender.js';

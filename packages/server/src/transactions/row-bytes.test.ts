@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import type { Row } from '@oxbow/sdk/protocol';
+import type { Row } from '@oxbow/sdk/internal';
 import { expect, test } from 'vitest';
 import { rowBytes } from './row-bytes.js';
 

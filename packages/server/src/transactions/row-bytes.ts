@@ -1,5 +1,5 @@
 /** Estimates the memory of a row, for the limits of spaces and of rows that groups exchange. */
-import type { Row } from '@oxbow/sdk/protocol';
+import type { Row } from '@oxbow/sdk/internal';
 
 /** The memory for a row without its values: the object, its key and its entry in the table. */
 const ROW_BYTES = 100;

@@ -1,4 +1,4 @@
-import type { ReplicaId, SpaceId } from '@oxbow/sdk/protocol';
+import type { ReplicaId, SpaceId } from '@oxbow/sdk/internal';
 import { expect, test } from 'vitest';
 import { SentOutcomes } from './sent-outcomes.js';
 

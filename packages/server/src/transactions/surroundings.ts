@@ -1,6 +1,7 @@
 /** What the code of transactions needs from the leader of its group. */
-import type { Execution, Reader } from '@oxbow/sdk/model';
-import type { CommitEntry, Effect, SpaceId, UpdateId } from '@oxbow/sdk/protocol';
+import type {
+  CommitEntry, Effect, Execution, Reader, SpaceId, UpdateId,
+} from '@oxbow/sdk/internal';
 import type { TransactionLimits } from './limits.js';
 import type { Committed, Prepared, TransactionRecord } from './log-records.js';
 import type { CommitMessage, Rejection, Visit } from './message.js';

@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { formEffect } from '@oxbow/sdk/model';
-import type { ReplicaId, SpaceId } from '@oxbow/sdk/protocol';
+import { formEffect, type ReplicaId, type SpaceId } from '@oxbow/sdk/internal';
 import { isAtLength, runs, seeds } from '../../../../test/chance.js';
 import { FORM } from './fetched-rows.js';
 import { transactionLimits } from './limits.js';

@@ -45,8 +45,7 @@
  * The idea is old: optimistic reads (Kung and Robinson, 1981) and a two-phase commit, in which each
  * side is a replicated group (Gray and Lamport, "Consensus on Transaction Commit", 2006).
  */
-import { unreachable } from '@oxbow/sdk/protocol';
-import type { Effect, SpaceId } from '@oxbow/sdk/protocol';
+import { unreachable, type Effect, type SpaceId } from '@oxbow/sdk/internal';
 import { HeldSpaces } from './held-spaces.js';
 import { Home } from './home.js';
 import type { Lender } from './lender.js';

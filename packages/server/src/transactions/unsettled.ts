@@ -2,8 +2,7 @@
  * The transactions that a group has in its log and that are not settled yet. All members of the
  * group store this list, so that each of them can continue as the leader. It is usually empty.
  */
-import { invariant } from '@oxbow/sdk/protocol';
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import { invariant, type SpaceId } from '@oxbow/sdk/internal';
 import type { Committed, LogEntry, Prepared, TransactionRecord } from './log-records.js';
 import { keyOf } from './message.js';
 

@@ -4,7 +4,7 @@
  */
 import { coordination } from '@oxbow/sdk/backend';
 import { mirrored, type MirrorOptions } from '@oxbow/sdk/mirror';
-import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/model';
+import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/internal';
 import { z } from 'zod';
 import type { Random } from '../../../shared/sim/world/random.js';
 

@@ -1,4 +1,6 @@
-/** `oxbow compact`. The expiry of commits is tested in test/features/spaces and in the simulation. */
+/**
+ * `oxbow compact`. The expiry of commits is tested in test/features/spaces and in the simulation.
+ */
 import { watch } from 'node:fs';
 import { dirname } from 'node:path';
 import { globSync } from 'tinyglobby';

@@ -2,7 +2,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { files } from '@oxbow/sdk/files';
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import { expect, it } from 'vitest';
 import { bytesFrom, randomFor } from '../../../chance.js';
 import { spaceKey } from '../../../../packages/server/src/files/chunk-store.js';

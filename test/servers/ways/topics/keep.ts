@@ -2,7 +2,7 @@
 import type { Transport } from '@oxbow/sdk';
 import { keysFile } from '@oxbow/sdk/node';
 import { peers } from '@oxbow/sdk/peers';
-import { isKeepHello } from '@oxbow/sdk/protocol';
+import { isKeepHello } from '@oxbow/sdk/internal';
 import { expect, it } from 'vitest';
 import { PATIENT, put, titlesIn, type Site } from '../site.js';
 

@@ -1,7 +1,7 @@
 /** `replica.read` with `at`, and the commands with `--at`. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import { withStoppedStore } from '../../../../packages/server/src/backup/backup-data.js';
 import { readSpace } from '../../../../packages/server/src/backup/space-figures.js';
 import { Bank, sumOf } from '../bank.js';

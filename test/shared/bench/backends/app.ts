@@ -1,6 +1,6 @@
 /** The app of the benchmarks of presence, locks, jobs and the feed. */
 import { coordination, enqueue } from '@oxbow/sdk/backend';
-import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/model';
+import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/internal';
 
 export const TEXT = 'x1y2z3w4'.repeat(25);
 

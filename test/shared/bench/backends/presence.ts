@@ -10,7 +10,7 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { server } from '@oxbow/sdk/node';
-import { encodeMessage, isOthersFrame, protocolVersions, type SpaceId } from '@oxbow/sdk/protocol';
+import { encodeMessage, isOthersFrame, protocolVersions, type SpaceId } from '@oxbow/sdk/internal';
 import { WebSocket } from 'ws';
 import { encodePresence } from '../../../../packages/sdk/src/protocol/presence/frames.js';
 import { fetchedPackages } from '../../../product/install/fetched-packages.js';

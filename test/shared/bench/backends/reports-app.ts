@@ -1,6 +1,6 @@
 /** The app of the benchmark of reports. */
 import { report } from '@oxbow/sdk/backend';
-import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/model';
+import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/internal';
 
 export const ROOMS = 20;
 

@@ -8,7 +8,7 @@ import { memoryTransport, type CommitEntry, type Transport } from '@oxbow/sdk';
 import {
   cutPages, decodeMessage, encodeMessage, ledgerPages, limits,
   type BaseSnapshot, type Message, type ReplicaId, type SnapshotPage, type SpaceId,
-} from '@oxbow/sdk/protocol';
+} from '@oxbow/sdk/internal';
 import type { Event } from './document.js';
 
 // reason: the benchmark uses a fixed text as an id.

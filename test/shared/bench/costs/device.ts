@@ -4,7 +4,7 @@
  */
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { defineApp, memory, mutation, openReplica, table, unchecked, type Space } from '@oxbow/sdk';
-import { limits } from '@oxbow/sdk/protocol';
+import { limits } from '@oxbow/sdk/internal';
 import { openText, textMutation, textTable } from '@oxbow/sdk/text';
 import { eventOf, type Event } from '../client/document.js';
 import { Origin } from '../client/origin.js';

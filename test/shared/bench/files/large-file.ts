@@ -3,7 +3,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { request, type IncomingMessage } from 'node:http';
 import { json } from 'node:stream/consumers';
-import { fileIdOf, type FileId, type Upload } from '@oxbow/sdk/protocol';
+import { fileIdOf, type FileId, type Upload } from '@oxbow/sdk/internal';
 import type { FileClient } from '../../../../packages/server/src/drivers/testing/file-client.js';
 
 const MIB = 2 ** 20;

@@ -1,6 +1,6 @@
 /** The app of all customers: small rows, and pages with long texts and a word index. */
 import { report } from '@oxbow/sdk/backend';
-import { defineApp, mutation, table, unchecked, words } from '@oxbow/sdk/model';
+import { defineApp, mutation, table, unchecked, words } from '@oxbow/sdk/internal';
 import { query } from '@oxbow/sdk/queries';
 
 interface Item {

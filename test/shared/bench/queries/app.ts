@@ -3,7 +3,7 @@
  * server makes the rows itself, because sending them would take longer than all measurements.
  */
 import { report } from '@oxbow/sdk/backend';
-import { defineApp, mutation, table, unchecked, words, type ReadTx } from '@oxbow/sdk/model';
+import { defineApp, mutation, table, unchecked, words, type ReadTx } from '@oxbow/sdk/internal';
 import { query } from '@oxbow/sdk/queries';
 
 export const [PEOPLE, TEAMS, ROOT] = [500, 50, '{acme}'];

@@ -1,12 +1,12 @@
 /**
- * `node scripts/run.mjs test/shared/bench/search/questions.ts FOLDER` searches the answers of the Perl FAQ
- * for each of its questions, which are not indexed. FOLDER has the files `perlfaq1.pod` and so on,
- * from Debian's package `perl-doc`.
+ * `node scripts/run.mjs test/shared/bench/search/questions.ts FOLDER` searches the answers of the
+ * Perl FAQ for each of its questions, which are not indexed. FOLDER has the files `perlfaq1.pod`
+ * and so on, from Debian's package `perl-doc`.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
-import { runQuery, Tables } from '@oxbow/sdk/model';
+import { runQuery, Tables } from '@oxbow/sdk/internal';
 import { ranked } from '@oxbow/sdk/search';
 import MiniSearch from 'minisearch';
 import { app } from './search-app.js';

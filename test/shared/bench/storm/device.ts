@@ -4,7 +4,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import { inflateSync } from 'node:zlib';
-import { decodeMessage, type Message } from '@oxbow/sdk/protocol';
+import { decodeMessage, type Message } from '@oxbow/sdk/internal';
 import WebSocket from 'ws';
 import type { Item } from '../bench-app.js';
 

@@ -6,7 +6,7 @@
  * - The report `weights` gives each space a number that nearly every commit changes.
  */
 import { coordination, enqueue, holds, report } from '@oxbow/sdk/backend';
-import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/model';
+import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/internal';
 import type { app } from '../clients/app.js';
 
 export interface Note {

@@ -3,7 +3,7 @@
  * faults are over, each role must show its service in time. Then the backends stop, because their
  * renewals would keep the servers from settling.
  */
-import type { CommitEntry } from '@oxbow/sdk/protocol';
+import type { CommitEntry } from '@oxbow/sdk/internal';
 import { Violation } from '../checks/checkers.js';
 import type { Part, Setting } from '../setting.js';
 import type { Random } from '../world/random.js';

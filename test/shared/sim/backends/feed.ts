@@ -3,7 +3,7 @@
  * never fails. While the faults last, the handler also throws and hangs. Each backend also watches
  * heads by itself, and asks for marks, because a later commit would hide a head that was lost.
  */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import type { AnyChange } from '../../../../packages/sdk/src/features/backend/feed/change.js';
 import type { Abort } from '../../../../packages/sdk/src/features/backend/feed/delivery.js';
 import { Feeder } from '../../../../packages/sdk/src/features/backend/feed/feeder.js';

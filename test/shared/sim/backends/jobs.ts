@@ -4,7 +4,7 @@
  * `transact`. While the faults last, handlers also throw and hang.
  */
 import { enqueue, failedJobs, type ScheduledRun } from '@oxbow/sdk/backend';
-import { OxbowError, type CommitEntry } from '@oxbow/sdk/protocol';
+import { OxbowError, type CommitEntry } from '@oxbow/sdk/internal';
 import type { BackendSpace } from '../../../../packages/sdk/src/features/backend/backend-space.js';
 import { Timetable } from '../../../../packages/sdk/src/features/backend/jobs/timetable.js';
 import { Worker, type BegunJob } from '../../../../packages/sdk/src/features/backend/jobs/worker.js';

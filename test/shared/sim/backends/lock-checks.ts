@@ -2,8 +2,7 @@
  * Checks the one lock of a space. What its holders believe is compared with the commits that the
  * servers have chosen, at the moments when the two could differ.
  */
-import { keyValue } from '@oxbow/sdk/model';
-import type { CommitEntry } from '@oxbow/sdk/protocol';
+import { keyValue, type CommitEntry } from '@oxbow/sdk/internal';
 import type { Lease } from '../../../../packages/sdk/src/features/backend/locks/candidate.js';
 import type { TicketRow } from '../../../../packages/sdk/src/features/backend/rows/tickets.js';
 import { Violation } from '../checks/checkers.js';

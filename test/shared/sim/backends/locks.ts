@@ -3,7 +3,7 @@
  * lock and in another one. It goes on for a while after it has lost the lock, as a slow program
  * does.
  */
-import type { CommitEntry } from '@oxbow/sdk/protocol';
+import type { CommitEntry } from '@oxbow/sdk/internal';
 import type { BackendSpace } from '../../../../packages/sdk/src/features/backend/backend-space.js';
 import { Candidate, type Lease } from '../../../../packages/sdk/src/features/backend/locks/candidate.js';
 import { Violation } from '../checks/checkers.js';

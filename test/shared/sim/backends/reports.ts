@@ -3,7 +3,7 @@
  * earlier moment. Each result must show the commits up to its timestamp. That is checked at the end
  * of the run, because a commit with an earlier timestamp may still be on its way.
  */
-import { OxbowError, type CommitEntry } from '@oxbow/sdk/protocol';
+import { OxbowError, type CommitEntry } from '@oxbow/sdk/internal';
 import { Reporter, type RoundResult } from '../../../../packages/sdk/src/features/backend/reports/reporter.js';
 import { rowsAfter, Violation, type Truth } from '../checks/checkers.js';
 import { truthOf } from '../setting.js';

@@ -1,4 +1,4 @@
-import type { CommitEntry } from '@oxbow/sdk/protocol';
+import type { CommitEntry } from '@oxbow/sdk/internal';
 import type { Setting } from '../setting.js';
 import type { Random } from '../world/random.js';
 import type { Turmoil } from '../world/turmoil.js';

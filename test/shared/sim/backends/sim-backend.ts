@@ -1,7 +1,5 @@
 /** One backend process, with a real replica on its own disk, clock and network. */
-import { Guard } from '@oxbow/sdk/guard';
-import type { Tx } from '@oxbow/sdk/model';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { Guard, OxbowError, type Tx } from '@oxbow/sdk/internal';
 import { BackendSpace } from '../../../../packages/sdk/src/features/backend/backend-space.js';
 import { joinSpaces } from '../../../../packages/sdk/src/features/multi-space/machine/joint-spaces.js';
 import { begin, reserveSpace } from '../../../../packages/sdk/src/features/multi-space/transact.js';

@@ -4,7 +4,7 @@
  * late, and a caller with a key repeats its call at any node, sometimes while the first request is
  * still under way.
  */
-import { updateKey, type CommitEntry, type ReplicaId } from '@oxbow/sdk/protocol';
+import { updateKey, type CommitEntry, type ReplicaId } from '@oxbow/sdk/internal';
 import type { Call, Called } from '../../../../packages/server/src/calls/call-link.js';
 import type { Caller } from '../../../../packages/server/src/calls/caller.js';
 import type { Problem } from '../../../../packages/server/src/calls/reply.js';

@@ -3,7 +3,7 @@
  * greedy one sends many queries and MCP batches, reads slowly, and leaves at any moment. The modest
  * one has one request at a time, and must not notice.
  */
-import { defineApp, table } from '@oxbow/sdk/model';
+import { defineApp, table } from '@oxbow/sdk/internal';
 import { BodyMemory } from '../../../../packages/server/src/calls/body-memory.js';
 import { CallRoutes, MCP_PATH, type Admitted, type CallMemory } from '../../../../packages/server/src/calls/call-routes.js';
 import type { Caller } from '../../../../packages/server/src/calls/caller.js';

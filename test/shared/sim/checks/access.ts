@@ -6,7 +6,7 @@
  * frame was true: for data, since its newest commit was chosen; for `access-ended`, since the link
  * began. Moments are counted in events of the world, because the commits of a slot count at once.
  */
-import { decodeMessage, updateKey, type CommitEntry } from '@oxbow/sdk/protocol';
+import { decodeMessage, updateKey, type CommitEntry } from '@oxbow/sdk/internal';
 import { siteOf, type Member, type MemberRight } from '../clients/app.js';
 import { OWNER } from '../members.js';
 import type { World } from '../world/world.js';

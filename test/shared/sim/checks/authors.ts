@@ -3,7 +3,7 @@
  * does not say in which order an author made updates in different spaces, or what the author knew
  * of the other spaces. So the clients report each update here when they make it.
  */
-import { updateKey, type CommitEntry, type UpdateId } from '@oxbow/sdk/protocol';
+import { updateKey, type CommitEntry, type UpdateId } from '@oxbow/sdk/internal';
 import type { Receipt } from '../../../../packages/sdk/src/replica/log/receipt.js';
 import type { ReplicaMachine } from '../../../../packages/sdk/src/replica/machine.js';
 import type { SpaceReplica } from '../../../../packages/sdk/src/replica/space/space.js';

@@ -5,13 +5,11 @@
  * A `Truth` has all commits of one space in the order that the servers chose, as the simulation
  * recorded them. The checks compare what clients and servers show with it.
  */
-import { MIGRATION_TABLE } from '@oxbow/sdk/internal';
 import {
-  FILE_TABLE, FORM_TABLE, formIn, keyValue, neededBy, OUTCOME_TABLE, TRANSACT, type AppDefinition,
-} from '@oxbow/sdk/model';
-import {
-  updateKey, type CommitEntry, type Effect, type ReplicaId, type Update, type UpdateId,
-} from '@oxbow/sdk/protocol';
+  FILE_TABLE, FORM_TABLE, formIn, keyValue, MIGRATION_TABLE, neededBy, OUTCOME_TABLE, TRANSACT,
+  updateKey, type AppDefinition, type CommitEntry, type Effect, type ReplicaId, type Update,
+  type UpdateId,
+} from '@oxbow/sdk/internal';
 import type { Transacted } from '../../../../packages/sdk/src/api/features.js';
 import { PARTNER_TABLE } from '../../../../packages/sdk/src/model/rows/partner-row.js';
 import { TRANSACTED_TABLE } from '../../../../packages/sdk/src/model/run/transact.js';

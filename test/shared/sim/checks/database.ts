@@ -3,8 +3,9 @@
  * are added to the `Truth` of their spaces, once a synchronous standby has them. So a node that
  * tells a client earlier is caught, even if no failover follows.
  */
-import { FORM_TABLE } from '@oxbow/sdk/model';
-import { decodeEntry, encodeRow, updateKey, type CommitEntry, type SpaceId } from '@oxbow/sdk/protocol';
+import {
+  decodeEntry, encodeRow, FORM_TABLE, updateKey, type CommitEntry, type SpaceId,
+} from '@oxbow/sdk/internal';
 import type { Batch, CommitRecord } from '../../../../packages/server/src/engine/postgres/database.js';
 import type { MemoryTables } from '../../../../packages/server/src/engine/postgres/testing/memory-tables.js';
 import type { StoredSpace } from '../../../../packages/server/src/space/store/state-store.js';

@@ -2,7 +2,7 @@
  * Checks what devices hold while rights are missing and nobody writes: members have all rows of a
  * space, and former members have none, in memory or on disk.
  */
-import { LEDGER_TABLE } from '@oxbow/sdk/protocol';
+import { LEDGER_TABLE } from '@oxbow/sdk/internal';
 import type { Collection } from '../../../../packages/sdk/src/drivers/storage/storage.js';
 import { readPage } from '../../../../packages/sdk/src/replica/disk/pages.js';
 import type { Records } from '../../../../packages/sdk/src/replica/disk/store-keys.js';

@@ -1,5 +1,5 @@
 /** Checks a closed space at the moment when it leaves the memory of its replica. */
-import { updateKey } from '@oxbow/sdk/protocol';
+import { updateKey } from '@oxbow/sdk/internal';
 import { PartEntry } from '../../../../packages/sdk/src/features/multi-space/machine/joint-log.js';
 import type { OpenSpace } from '../../../../packages/sdk/src/replica/space/open-space.js';
 import { Violation } from './checkers.js';

@@ -3,7 +3,7 @@
  * tables, but its text may still be in unused parts of a file, in an old file of the log, or in a
  * copy that another group had before.
  */
-import { encodeEntry, type CommitEntry } from '@oxbow/sdk/protocol';
+import { encodeEntry, type CommitEntry } from '@oxbow/sdk/internal';
 import { Violation, type Truth } from './checkers.js';
 
 /** Every value of presence contains this text. No file may ever have it. */

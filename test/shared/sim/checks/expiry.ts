@@ -3,8 +3,7 @@
  * id only if a device happens to need it later, so this one looks at the disk at once.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { OUTCOME_TABLE } from '@oxbow/sdk/model';
-import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import { OUTCOME_TABLE, OxbowError, type SpaceId } from '@oxbow/sdk/internal';
 import { ended, type MemoryDisk, type MemoryRecords } from '../../../../packages/server/src/drivers/testing/memory-disk.js';
 import type { StoredSpace } from '../../../../packages/server/src/space/store/state-store.js';
 import { spaceOf, SPACES } from '../../../../packages/server/src/store/records/store-keys.js';

@@ -6,7 +6,7 @@
  * - A link that stays silent is replaced through another member.
  * - One link by hand joins two parts of a group into one ring.
  */
-import { updateKey, type SpaceId } from '@oxbow/sdk/protocol';
+import { updateKey, type SpaceId } from '@oxbow/sdk/internal';
 import type { PeerMachine } from '../../../../packages/sdk/src/features/peers/machine/peer-machine.js';
 import type { SimProgram } from '../clients/program.js';
 import type { Splits } from '../clients/splits.js';

@@ -2,7 +2,7 @@
 import {
   byReplica, decodeCertificate, decodePeerMessage, decodeUpdate, profileOf, updateKey,
   type ReplicaId, type UpdateId,
-} from '@oxbow/sdk/protocol';
+} from '@oxbow/sdk/internal';
 import { neededBy } from '../../../../packages/sdk/src/model/run/needs.js';
 import type { Receipt } from '../../../../packages/sdk/src/replica/log/receipt.js';
 import type { ReplicaMachine } from '../../../../packages/sdk/src/replica/machine.js';

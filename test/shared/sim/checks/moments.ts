@@ -6,7 +6,7 @@
  *
  * After a restore or a take-over, each history is checked by itself.
  */
-import type { CommitEntry } from '@oxbow/sdk/protocol';
+import type { CommitEntry } from '@oxbow/sdk/internal';
 import { History, type EventCounter, type OpenOperation } from '../../checkers/history.js';
 import type { Span } from '../../checkers/list-workload.js';
 import { findSnapshotFault } from '../../checkers/snapshots.js';

@@ -3,10 +3,10 @@
  * every pending update on the copy, in order. The replica itself does this in a faster way, and
  * must show the same rows.
  */
-import { execute, keyText, refusalByNeeds, Tables, type ReadTx, type Standing } from '@oxbow/sdk/model';
 import {
-  updateKey, type CommitEntry, type Effect, type Needs, type Outcome, type UpdateId,
-} from '@oxbow/sdk/protocol';
+  execute, keyText, refusalByNeeds, Tables, updateKey, type CommitEntry, type Effect, type Needs,
+  type Outcome, type ReadTx, type Standing, type UpdateId,
+} from '@oxbow/sdk/internal';
 import { keptCommitsWith } from '../../../../packages/sdk/src/replica/log/kept-by-id.js';
 import type { LogEntry } from '../../../../packages/sdk/src/replica/log/log.js';
 import type { SpaceReplica } from '../../../../packages/sdk/src/replica/space/space.js';

@@ -7,7 +7,7 @@
  * A restore or a take-over begins another history, which lacks some of the reported commits. So
  * each history is checked by itself, with the operations that have a place in it.
  */
-import { updateKey, type CommitEntry, type UpdateId } from '@oxbow/sdk/protocol';
+import { updateKey, type CommitEntry, type UpdateId } from '@oxbow/sdk/internal';
 import type { EventCounter } from '../../checkers/history.js';
 import type { Span } from '../../checkers/list-workload.js';
 import { Violation, type Truth } from './checkers.js';

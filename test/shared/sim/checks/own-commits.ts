@@ -3,7 +3,7 @@
  * the space, but its own commits are the only record of that work. So it must list each lost one
  * as a conflict when the right returns. A mere count of them is not enough.
  */
-import { updateKey } from '@oxbow/sdk/protocol';
+import { updateKey } from '@oxbow/sdk/internal';
 import type { OpenSpace } from '../clients/open-space.js';
 import { truthOf, type Setting } from '../setting.js';
 import { checkRolledBack, type Truth } from './checkers.js';

@@ -8,7 +8,7 @@
  * from its vote until it has its commit. In the end, no space may be held, and no group may wait
  * for another one.
  */
-import type { CommitEntry, SpaceId } from '@oxbow/sdk/protocol';
+import type { CommitEntry, SpaceId } from '@oxbow/sdk/internal';
 import { keyOf } from '../../../../packages/server/src/transactions/message.js';
 import type { LogEntry, TransactionRecord } from '../../../../packages/server/src/transactions/log-records.js';
 import { spaceId } from '../clients/open-space.js';

@@ -5,7 +5,7 @@
  *
  * `Truth` already checks that no commit of a space is lost, repeated or numbered anew.
  */
-import { appliedEntry, type CommitEntry, type EntryBatch, type SpaceId } from '@oxbow/sdk/protocol';
+import { appliedEntry, type CommitEntry, type EntryBatch, type SpaceId } from '@oxbow/sdk/internal';
 import { MapRows } from '../../../../packages/server/src/cluster/placement/map-app.js';
 import { MAP_SPACE } from '../../../../packages/server/src/cluster/placement/map-space.js';
 import { PartitionMap, slotsOf, type PartitionMapRows } from '../../../../packages/server/src/cluster/placement/partition-map.js';

@@ -6,7 +6,7 @@
  * recognizes what it has committed. So a repetition is excused only if faults have hit both of
  * them between the first commit and the second one (docs/reference/failures.md).
  */
-import { updateKey, type CommitEntry, type UpdateId } from '@oxbow/sdk/protocol';
+import { updateKey, type CommitEntry, type UpdateId } from '@oxbow/sdk/internal';
 import { standInFor } from '../../../../packages/server/src/space/ledger/unproved-ids.js';
 import { wishOf } from '../clients/wishes.js';
 import { userOf } from '../world/network.js';

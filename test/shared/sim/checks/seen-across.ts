@@ -3,7 +3,7 @@
  * different homes or meet outside their home. It reads only what each update has done on the
  * screen, and not what the new one has recorded, so that it cannot share that record's blind spots.
  */
-import type { CommitEntry, Effect, Update } from '@oxbow/sdk/protocol';
+import type { CommitEntry, Effect, Update } from '@oxbow/sdk/internal';
 import { PartEntry } from '../../../../packages/sdk/src/features/multi-space/machine/joint-log.js';
 import { JointSpace } from '../../../../packages/sdk/src/features/multi-space/machine/joint-space.js';
 import type { LogEntry } from '../../../../packages/sdk/src/replica/log/log.js';

@@ -12,7 +12,7 @@
  * - A node is ready if it reaches the majorities, and not ready if it reaches none.
  * - A node with a damaged row sets its state aside, and is filled again.
  */
-import { updateKey } from '@oxbow/sdk/protocol';
+import { updateKey } from '@oxbow/sdk/internal';
 import { SpaceHealth } from '../../../../packages/sdk/src/api/health.js';
 import type { ReplicaHost } from '../../../../packages/sdk/src/host/replica-host.js';
 import type { Receipt } from '../../../../packages/sdk/src/replica/log/receipt.js';

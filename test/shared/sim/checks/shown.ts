@@ -5,7 +5,7 @@
  */
 import {
   isRecoveringHistory, realHistory, updateKey, type CommitEntry, type Effect, type Update,
-} from '@oxbow/sdk/protocol';
+} from '@oxbow/sdk/internal';
 import type { Receipt } from '../../../../packages/sdk/src/replica/log/receipt.js';
 import type { ReplicaMachine } from '../../../../packages/sdk/src/replica/machine.js';
 import type { ConflictRecord } from '../../../../packages/sdk/src/replica/outcomes/conflict.js';

@@ -1,5 +1,5 @@
 /** Checks that connected peers either exchange a space, or tell their apps why they do not. */
-import { decodePeerMessage, updateKey } from '@oxbow/sdk/protocol';
+import { decodePeerMessage, updateKey } from '@oxbow/sdk/internal';
 import type { PeerMachine } from '../../../../packages/sdk/src/features/peers/machine/peer-machine.js';
 import type { ExtendedHost } from '../../../../packages/sdk/src/host/host-config.js';
 import type { OpenSpace } from '../../../../packages/sdk/src/replica/space/open-space.js';

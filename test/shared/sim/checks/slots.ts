@@ -3,7 +3,7 @@
  * same content on all servers, for ever. When the first server reports the content of a slot, its
  * commits are also added to the recorded order of their spaces (`Truth`).
  */
-import { decodeBatch, type EntryBatch } from '@oxbow/sdk/protocol';
+import { decodeBatch, type EntryBatch } from '@oxbow/sdk/internal';
 import type { Configuration } from '../../../../packages/server/src/paxos/data/configuration.js';
 import { hasParts, hasTransactions, PARTS_MARK } from '../../../../packages/server/src/log/log-format.js';
 import { decodeErasure, isErasure } from '../../../../packages/server/src/space/store/erasure.js';

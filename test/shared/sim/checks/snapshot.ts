@@ -2,7 +2,7 @@
  * Checks what peers say about their disks: in the notes of a snapshot, and in the confirmations
  * that make an update `shared`. The checks read the simulated disks, not the replicas' memory.
  */
-import { byReplica, decodePeerMessage, updateKey, type ReplicaId } from '@oxbow/sdk/protocol';
+import { byReplica, decodePeerMessage, updateKey, type ReplicaId } from '@oxbow/sdk/internal';
 import type { PeerMachine } from '../../../../packages/sdk/src/features/peers/machine/peer-machine.js';
 import { takeSnapshot } from '../../../../packages/sdk/src/features/peers/machine/snapshot/taking.js';
 import type { ExtendedHost } from '../../../../packages/sdk/src/host/host-config.js';

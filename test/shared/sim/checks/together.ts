@@ -3,9 +3,9 @@
  * The check works in the simplest way: it runs all pending updates once, in their order, on copies
  * of the committed rows. The replica must show the same rows.
  */
-import { execute, Tables, type AppDefinition } from '@oxbow/sdk/model';
-import { OtherSpaces } from '@oxbow/sdk/several-spaces';
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import {
+  execute, OtherSpaces, Tables, type AppDefinition, type SpaceId,
+} from '@oxbow/sdk/internal';
 import type { ReplicaMachine } from '../../../../packages/sdk/src/replica/machine.js';
 import { PartEntry } from '../../../../packages/sdk/src/features/multi-space/machine/joint-log.js';
 import type { SpaceReplica } from '../../../../packages/sdk/src/replica/space/space.js';

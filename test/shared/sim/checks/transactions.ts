@@ -1,12 +1,13 @@
 /**
- * Describes the commits of all spaces as transactions over lists, which test/shared/checkers can check for
- * strict serializability. Each space has two such lists. Its *log* gets a value from every commit.
- * Its *list* is the row to which the mutation `append` writes, and which that mutation also reads.
+ * Describes the commits of all spaces as transactions over lists, which test/shared/checkers can
+ * check for strict serializability. Each space has two such lists. Its *log* gets a value from
+ * every commit. Its *list* is the row to which the mutation `append` writes, and which that
+ * mutation also reads.
  *
  * The checker needs lists that only grow, and values that occur once. So a value is named by its
  * commit, and a list goes on counting when an operator deletes its space.
  */
-import type { CommitEntry } from '@oxbow/sdk/protocol';
+import type { CommitEntry } from '@oxbow/sdk/internal';
 import { AT_LAST, listName, readOf, type Found, type List, type Span } from '../../checkers/list-workload.js';
 import type { Step, Transaction } from '../../checkers/transactions.js';
 import { LIST } from '../clients/app.js';

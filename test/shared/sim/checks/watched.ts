@@ -1,5 +1,5 @@
 /** A copy of a table that is built only from a watch must equal the query. */
-import type { Key } from '@oxbow/sdk/model';
+import type { Key } from '@oxbow/sdk/internal';
 import type { Watch } from '@oxbow/sdk/watch';
 import { Violation } from './checkers.js';
 

@@ -5,8 +5,7 @@
  * That code opens spaces through the API, whose promises would run outside the virtual time. So it
  * gets thenables instead, which are resolved when the client itself has opened the space.
  */
-import type { ReadTx } from '@oxbow/sdk/model';
-import type { OxbowError } from '@oxbow/sdk/protocol';
+import type { OxbowError, ReadTx } from '@oxbow/sdk/internal';
 import { watch } from '@oxbow/sdk/watch';
 import { Across } from '../../../../packages/sdk/src/api/across.js';
 import type { CallParts } from '../../../../packages/sdk/src/api/features.js';

@@ -15,7 +15,7 @@
  * - `moveCard` and `pasteCard` change ordered lists (cards.ts).
  * - Version 2 marks each counter once, and renames the argument `by` of `add` to `amount`.
  */
-import { defineApp, mutation, reject, table, unchecked, type TableOf } from '@oxbow/sdk/model';
+import { defineApp, mutation, reject, table, unchecked, type TableOf } from '@oxbow/sdk/internal';
 import { textMutation, textTable, type TextTable } from '@oxbow/sdk/text';
 import { withBackends, type BackendApp } from '../backends/app.js';
 import { CHUNK_BYTES } from '../files/draw.js';

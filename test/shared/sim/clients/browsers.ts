@@ -3,7 +3,7 @@
  * freezes them or deletes their storage. When the faults end, all tabs run again, and each profile
  * has at least one.
  */
-import { updateKey } from '@oxbow/sdk/protocol';
+import { updateKey } from '@oxbow/sdk/internal';
 import { MemoryTabs } from '../../../../packages/sdk/src/drivers/testing/memory-tabs.js';
 import { checkRolledBack, firstIdOf, rowsAfter, Violation, type Truth } from '../checks/checkers.js';
 import type { Customer } from '../checks/service.js';

@@ -4,7 +4,7 @@
  * Ranks become long only after hundreds of inserts at one place, which no run has time for. So
  * users also paste cards with long and equal ranks, between which `place` must make room.
  */
-import { mutation, table, unchecked, type ReadTx } from '@oxbow/sdk/model';
+import { mutation, table, unchecked, type ReadTx } from '@oxbow/sdk/internal';
 import { place, type Neighbours } from '@oxbow/sdk/order';
 import { undoWishOf } from './wishes.js';
 

@@ -4,7 +4,7 @@
  * and then the swap must not happen again. It counts all money by `replica.read`, also that of
  * moments in the past.
  */
-import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import { OxbowError, type SpaceId } from '@oxbow/sdk/internal';
 import { queryRows, whenTogether, type Moment, type MomentParts } from '../../../../packages/sdk/src/features/multi-space/moment.js';
 import { momentOf, PastRead } from '../../../../packages/sdk/src/features/multi-space/past.js';
 import type { Transacted } from '../../../../packages/sdk/src/api/features.js';

@@ -13,7 +13,9 @@ import { decodeUnsynced, encodeUnsynced, type UnsyncedSpace } from '../../../../
 import { updatesIn, writeBundle } from '../../../../packages/sdk/src/protocol/exchange/bundle.js';
 import type { Receipt } from '../../../../packages/sdk/src/replica/log/receipt.js';
 import type { SpaceReplica } from '../../../../packages/sdk/src/replica/space/space.js';
-import { decodeUpdate, isForeign, OxbowError, updateKey, type SpaceId, type Update } from '@oxbow/sdk/protocol';
+import {
+  decodeUpdate, isForeign, OxbowError, updateKey, type SpaceId, type Update,
+} from '@oxbow/sdk/internal';
 import { app } from './app.js';
 import { checkCarried, type Truth } from '../checks/checkers.js';
 import type { Nearby } from './nearby.js';

@@ -3,10 +3,11 @@
  * leave it, and signs with its keys where that helps.
  */
 import {
-  decodeCertificate, decodeEntry, decodeMessage, decodePeerMessage, decodeUpdate, encodeEntry, encodeMessage,
-  encodePeerMessage, encodeUpdate, isPeerFrame, isSignedUpdate, signableUpdate,
-  type ReplicaId, type SignedCommits, type SignedUpdate, type SignedUpdates, type SpaceId, type Update,
-} from '@oxbow/sdk/protocol';
+  decodeCertificate, decodeEntry, decodeMessage, decodePeerMessage, decodeUpdate, encodeEntry,
+  encodeMessage, encodePeerMessage, encodeUpdate, isPeerFrame, isSignedUpdate, signableUpdate,
+  type ReplicaId, type SignedCommits, type SignedUpdate, type SignedUpdates, type SpaceId,
+  type Update,
+} from '@oxbow/sdk/internal';
 import { isGroupFrame } from '../../../../packages/sdk/src/features/group/machine/frames.js';
 import type { SigningKey } from '../../../../packages/server/src/drivers/peers/ed25519.js';
 import type { Random } from '../world/random.js';

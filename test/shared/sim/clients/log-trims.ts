@@ -4,7 +4,7 @@
  * than the checkpoints would. Whatever leaves the log, the replica's own commits must stay, also
  * across a restart. In other scenes nothing is trimmed by size.
  */
-import { updateKey, type SpaceId } from '@oxbow/sdk/protocol';
+import { updateKey, type SpaceId } from '@oxbow/sdk/internal';
 import type { ExtendedHost } from '../../../../packages/sdk/src/host/host-config.js';
 import type { OpenSpace } from '../../../../packages/sdk/src/replica/space/open-space.js';
 import { Violation } from '../checks/checkers.js';

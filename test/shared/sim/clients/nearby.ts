@@ -6,7 +6,7 @@
  * The last programs of a run may be liars (liar.ts), and the one before them a newcomer that does
  * not reach a server until the faults end.
  */
-import { limits, type ReplicaId, type SpaceId } from '@oxbow/sdk/protocol';
+import { limits, type ReplicaId, type SpaceId } from '@oxbow/sdk/internal';
 import type { Transport } from '../../../../packages/sdk/src/drivers/transport/transport.js';
 import { Keeping } from '../../../../packages/sdk/src/features/peers/machine/keep/keeping.js';
 import { PeerMachine } from '../../../../packages/sdk/src/features/peers/machine/peer-machine.js';

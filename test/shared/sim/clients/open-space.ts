@@ -2,7 +2,7 @@
  * A space that a simulated client has open. Its methods compare what the client shows with the
  * commits that the servers chose.
  */
-import { realHistory, type CommitEntry, type SpaceId } from '@oxbow/sdk/protocol';
+import { realHistory, type CommitEntry, type SpaceId } from '@oxbow/sdk/internal';
 import { importBundle } from '../../../../packages/sdk/src/features/export/space-bundles.js';
 import type { SpaceReplica } from '../../../../packages/sdk/src/replica/space/space.js';
 import { whenCurrent, type ReadingMachine } from '../../../../packages/sdk/src/replica/links/reads.js';

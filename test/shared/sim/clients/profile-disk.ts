@@ -3,7 +3,7 @@
  * carries out transactions in order, even if the tab that asked for them is closed. Only the answer
  * needs the tab. If a tab crashes, its last transactions may or may not have happened.
  */
-import { OxbowError, profileOf, type ReplicaId, type UpdateId } from '@oxbow/sdk/protocol';
+import { OxbowError, profileOf, type ReplicaId, type UpdateId } from '@oxbow/sdk/internal';
 import { COLLECTIONS } from '../../../../packages/sdk/src/drivers/storage/storage.js';
 import { StoreWitness } from '../../../../packages/sdk/src/drivers/storage/store-witness.js';
 import type { WitnessPlace } from '../../../../packages/sdk/src/drivers/storage/witness-place.js';

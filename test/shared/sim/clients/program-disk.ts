@@ -6,7 +6,7 @@
 import type {
   Collection, Done, KeyRange, Storage, Store, StoreOp,
 } from '../../../../packages/sdk/src/drivers/storage/storage.js';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { COLLECTIONS } from '../../../../packages/sdk/src/drivers/storage/storage.js';
 import { RECORD_KEY } from '../../../../packages/sdk/src/features/group/machine/record.js';
 import { spaceRange, type Records } from '../../../../packages/sdk/src/replica/disk/store-keys.js';

@@ -2,9 +2,10 @@
  * One simulated replica in Node, with its own disk, clock and network. It writes at random, crashes
  * and starts again. Everything that the replica receives and shows is checked.
  */
-import { Guard } from '@oxbow/sdk/guard';
-import { TRANSACT, type AppDefinition } from '@oxbow/sdk/model';
-import { limits, OxbowError, updateKey, type SpaceId, type UpdateId, type Update } from '@oxbow/sdk/protocol';
+import {
+  Guard, limits, OxbowError, TRANSACT, updateKey, type AppDefinition, type SpaceId, type Update,
+  type UpdateId,
+} from '@oxbow/sdk/internal';
 import { ReplicaHost } from '../../../../packages/sdk/src/host/replica-host.js';
 import type { Receipt } from '../../../../packages/sdk/src/replica/log/receipt.js';
 import { lacksRight } from '../../../../packages/sdk/src/replica/primitives/stall.js';

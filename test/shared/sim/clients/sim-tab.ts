@@ -3,7 +3,7 @@
  * of its browser profile. It writes at random, and is frozen, left, closed or crashed. Everything
  * that the tab receives and shows is checked.
  */
-import { isTabOf, isSpaceId, updateKey, type ReplicaId, type UpdateId } from '@oxbow/sdk/protocol';
+import { isTabOf, isSpaceId, updateKey, type ReplicaId, type UpdateId } from '@oxbow/sdk/internal';
 import type { MemoryTab, MemoryTabs } from '../../../../packages/sdk/src/drivers/testing/memory-tabs.js';
 import type { HostConfig } from '../../../../packages/sdk/src/host/host-config.js';
 import { comeBack } from '../../../../packages/sdk/src/features/page-cache/page-return.js';

@@ -3,8 +3,7 @@
  * booking. Whenever the device is cut off, the undo brings back a row that is out of date. The
  * server's commits show whether that has erased an edit, and then the user must have been told.
  */
-import type { ReadTx } from '@oxbow/sdk/model';
-import { updateKey, type CommitEntry, type Effect } from '@oxbow/sdk/protocol';
+import { updateKey, type CommitEntry, type Effect, type ReadTx } from '@oxbow/sdk/internal';
 import type { Receipt } from '../../../../packages/sdk/src/replica/log/receipt.js';
 import { canonical, Violation } from '../checks/checkers.js';
 import { forgetsNothing, type Swarm } from '../swarm.js';

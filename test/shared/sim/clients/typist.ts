@@ -2,7 +2,7 @@
  * A user who edits the shared texts of a space with the real editor, and a page that watches its
  * tables. The editor often does not take over the changes of others, as while its user types.
  */
-import type { ReadTx } from '@oxbow/sdk/model';
+import type { ReadTx } from '@oxbow/sdk/internal';
 import { contentOf, textOf, type TextContent, type TextEdit } from '@oxbow/sdk/text';
 import type { Watch } from '@oxbow/sdk/watch';
 import type { InitialText } from '../../../../packages/sdk/src/features/text/machine/apply.js';

@@ -6,8 +6,7 @@
  * must leave the rows as they were before it, since nothing else has happened in between. A step
  * that is refused must leave them as they are.
  */
-import type { ReadTx } from '@oxbow/sdk/model';
-import { updateKey, type UpdateId } from '@oxbow/sdk/protocol';
+import { updateKey, type ReadTx, type UpdateId } from '@oxbow/sdk/internal';
 import { Receipt, type ReceiptParts } from '../../../../packages/sdk/src/api/receipt.js';
 import { UndoStack, type UndoneStep } from '../../../../packages/sdk/src/features/undo/undo-stack.js';
 import type { Receipt as HeldReceipt } from '../../../../packages/sdk/src/replica/log/receipt.js';

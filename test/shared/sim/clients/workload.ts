@@ -1,8 +1,7 @@
 /** Chooses at random what the simulated users do. */
 import type { ConflictRecord } from '../../../../packages/sdk/src/replica/outcomes/conflict.js';
 import type { SpaceReplica } from '../../../../packages/sdk/src/replica/space/space.js';
-import type { ReadTx } from '@oxbow/sdk/model';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError, type ReadTx } from '@oxbow/sdk/internal';
 import { columnsOf, spotOf } from '../checks/lists.js';
 import { hasFeature } from '../combined.js';
 import { drawStock } from '../constraints/draw.js';

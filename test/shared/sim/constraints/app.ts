@@ -3,7 +3,7 @@
  * mutations check nothing, and write whatever their steps say, so only the constraints keep order.
  * Version 2 adds a unique index, when the rows already have duplicates.
  */
-import { defineApp, mutation, reject, table, unchecked, type Tx } from '@oxbow/sdk/model';
+import { defineApp, mutation, reject, table, unchecked, type Tx } from '@oxbow/sdk/internal';
 import type { app } from '../clients/app.js';
 
 export const SHELF_ITEMS_MAX = 3;

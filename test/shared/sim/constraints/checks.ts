@@ -5,7 +5,7 @@
  * A product that refused everything would pass that. So each plan for one space is also followed on
  * plain maps, and must have had the outcome and the rows that this predicts.
  */
-import type { CommitEntry } from '@oxbow/sdk/protocol';
+import type { CommitEntry } from '@oxbow/sdk/internal';
 import { canonical, Violation, type Truth } from '../checks/checkers.js';
 import { wishOf } from '../clients/wishes.js';
 import { SHELF_ITEMS_MAX, type Item, type Plan, type Step } from './app.js';

@@ -1,5 +1,5 @@
 /** Draws what users do with items and shelves. There are few of each, so updates collide. */
-import type { ReadTx } from '@oxbow/sdk/model';
+import type { ReadTx } from '@oxbow/sdk/internal';
 import type { SpaceReplica } from '../../../../packages/sdk/src/replica/space/space.js';
 import type { app } from '../clients/app.js';
 import type { Random } from '../world/random.js';

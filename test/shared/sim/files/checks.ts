@@ -9,10 +9,10 @@
  * 6. A server on copied data deletes no file (copied-data.ts).
  * 7. A dead node is not removed while it has the only copy of a file (file-world.ts).
  */
-import { FILE_TABLE, fileOfRow, type FileRow } from '@oxbow/sdk/model';
 import {
-  fileIdOf, fileIdsIn, updateKey, type CommitEntry, type FileId, type Piece, type SpaceId,
-} from '@oxbow/sdk/protocol';
+  FILE_TABLE, fileIdOf, fileIdsIn, fileOfRow, updateKey, type CommitEntry, type FileId,
+  type FileRow, type Piece, type SpaceId,
+} from '@oxbow/sdk/internal';
 import type { TextRow } from '@oxbow/sdk/text';
 import { folderKey, type Folder } from '../../../../packages/server/src/files/chunk-store.js';
 import { Violation, type Truth } from '../checks/checkers.js';

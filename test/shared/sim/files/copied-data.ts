@@ -2,7 +2,7 @@
  * Copies of the database that share its bucket. A copy is not a whole server: it runs the real
  * sweep with the real generation, and finds every folder unused, as if its spaces were deleted.
  */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import { Generation, type OwnGeneration } from '../../../../packages/server/src/files/generation.js';
 import { deleteUnused } from '../../../../packages/server/src/files/one-store.js';
 import { Violation } from '../checks/checkers.js';

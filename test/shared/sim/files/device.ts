@@ -3,7 +3,7 @@
  * text, moves rows, takes the names away again, and reads what others have added.
  */
 import { createHmac } from 'node:crypto';
-import { fileIdsIn, updateKey, type FileId } from '@oxbow/sdk/protocol';
+import { fileIdsIn, updateKey, type FileId } from '@oxbow/sdk/internal';
 import { contentOf } from '@oxbow/sdk/text';
 import { recordChunks } from '../../../../packages/sdk/src/features/files/drivers/record-chunks.js';
 import type { FileMachine } from '../../../../packages/sdk/src/features/files/machine/file-machine.js';

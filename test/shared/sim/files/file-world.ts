@@ -2,8 +2,7 @@
  * The files of a run (`--world files`). This part gives each server a store of chunks, carries the
  * requests of devices, and plans the faults of both. checks.ts judges.
  */
-import { FILE_TABLE, fileOfRow, type FileRow } from '@oxbow/sdk/model';
-import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import { FILE_TABLE, fileOfRow, OxbowError, type FileRow, type SpaceId } from '@oxbow/sdk/internal';
 import type { FileOutputs } from '../../../../packages/sdk/src/features/files/machine/outputs.js';
 import type { ServingEngine } from '../../../../packages/server/src/engine/engine.js';
 import { folderKey, spaceKey } from '../../../../packages/server/src/files/chunk-store.js';

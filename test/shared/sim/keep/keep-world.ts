@@ -13,7 +13,7 @@ import { createHash } from 'node:crypto';
 import {
   decodeKeptAnswer, decodeStoredFile, encodeKeepFrame, encodeMessage, isKeptAnswer, KEEP_PREFIX,
   protocolVersions, updateKey, type ReplicaId, type Signed, type UpdateId,
-} from '@oxbow/sdk/protocol';
+} from '@oxbow/sdk/internal';
 import type { Link } from '../../../../packages/sdk/src/drivers/transport/transport.js';
 import type { Done, Folder, Found } from '../../../../packages/server/src/files/chunk-store.js';
 import { MemoryChunkStore } from '../../../../packages/server/src/files/testing/memory-chunk-store.js';

@@ -5,7 +5,7 @@
  */
 import {
   byReplica, decodeStoredFile, decodeUpdate, updateKey, type Update, type UpdateId,
-} from '@oxbow/sdk/protocol';
+} from '@oxbow/sdk/internal';
 import { truthOf, type Setting } from '../setting.js';
 
 interface Kept {

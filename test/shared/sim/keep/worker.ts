@@ -1,7 +1,7 @@
 /**
  * A field worker's device: the SDK's real code with keys, and without a link to any other device.
  */
-import type { ReplicaId, UpdateId } from '@oxbow/sdk/protocol';
+import type { ReplicaId, UpdateId } from '@oxbow/sdk/internal';
 import { Keeping } from '../../../../packages/sdk/src/features/peers/machine/keep/keeping.js';
 import { PeerMachine } from '../../../../packages/sdk/src/features/peers/machine/peer-machine.js';
 import type { ExtendedHost } from '../../../../packages/sdk/src/host/host-config.js';

@@ -1,5 +1,5 @@
 /** Compares what the traveller's disk has with the commits that the servers have chosen. */
-import { LEDGER_TABLE, type ReplicaId, type SpaceId } from '@oxbow/sdk/protocol';
+import { LEDGER_TABLE, type ReplicaId, type SpaceId } from '@oxbow/sdk/internal';
 import type { OfflineState } from '../../../../packages/sdk/src/features/offline/machine/download-plan.js';
 import { hasRows, type Position } from '../../../../packages/sdk/src/features/stored-spaces/stored.js';
 import { readSpace } from '../../../../packages/sdk/src/replica/disk/layout-reading.js';

@@ -1,5 +1,5 @@
 /** One tab of the traveller. It runs what `openReplica` and `keepOffline` run in a page. */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import type { MemoryTab, MemoryTabs } from '../../../../packages/sdk/src/drivers/testing/memory-tabs.js';
 import { joinSpaces } from '../../../../packages/sdk/src/features/multi-space/machine/joint-spaces.js';
 import { Downloader } from '../../../../packages/sdk/src/features/offline/downloader.js';

@@ -2,7 +2,7 @@
  * The named queries of a run that has them. A result repeats its question, so an answer can be
  * checked by itself. It has only fields that all versions of the app share.
  */
-import { unchecked } from '@oxbow/sdk/model';
+import { unchecked } from '@oxbow/sdk/internal';
 import { query } from '@oxbow/sdk/queries';
 
 interface Placed {

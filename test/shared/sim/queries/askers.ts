@@ -3,8 +3,7 @@
  * over all spaces, and now and then fetches one. Most devices have most spaces open, so each also
  * keeps queries that only the server answers. checks.ts checks what the servers send.
  */
-import { decodeQueryValue, encodeValue, type QueryAnswer } from '@oxbow/sdk/internal';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { decodeQueryValue, encodeValue, OxbowError, type QueryAnswer } from '@oxbow/sdk/internal';
 import { FetchedQuery } from '../../../../packages/sdk/src/features/queries/machine/fetched-query.js';
 import { LiveNamedQuery } from '../../../../packages/sdk/src/features/queries/machine/live-query.js';
 import { OpenQueries } from '../../../../packages/sdk/src/features/queries/machine/open-queries.js';

@@ -4,8 +4,9 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { coordination, enqueue } from '@oxbow/sdk/backend';
-import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/model';
-import type { CommitEntry, Effect, OxbowError, Row } from '@oxbow/sdk/protocol';
+import {
+  defineApp, mutation, table, unchecked, type CommitEntry, type Effect, type OxbowError, type Row,
+} from '@oxbow/sdk/internal';
 import { defineWorkspaces, workspaceRights } from '@oxbow/sdk/workspaces';
 import { MemoryTabs, type MemoryTab } from '../../../../packages/sdk/src/drivers/testing/memory-tabs.js';
 import { joinSpaces } from '../../../../packages/sdk/src/features/multi-space/machine/joint-spaces.js';

@@ -4,7 +4,7 @@
  * order, with most spaces closed and with work that they have done offline.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { realHistory } from '@oxbow/sdk/protocol';
+import { realHistory } from '@oxbow/sdk/internal';
 import { invitationId, workspaceId } from '../../../../packages/sdk/src/features/workspaces/machine/spaces.js';
 import { mayReturn } from '../../../../packages/sdk/src/protocol/wire/returning.js';
 import type { Receipt } from '../../../../packages/sdk/src/replica/log/receipt.js';

@@ -1,6 +1,7 @@
 /** The releases of one app, written as the manual tells a team to write them. */
-import { defineApp, mutation, table, unchecked, type AppDefinition } from '@oxbow/sdk/model';
-import type { Row } from '@oxbow/sdk/protocol';
+import {
+  defineApp, mutation, table, unchecked, type AppDefinition, type Row,
+} from '@oxbow/sdk/internal';
 import { z } from 'zod';
 
 /** The number of the release that brings each change. It is also the app's version. */

@@ -1,6 +1,5 @@
 /** A browser profile or a backend, whose pages may each run another release. */
-import { formOf } from '@oxbow/sdk/model';
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import { formOf, type SpaceId } from '@oxbow/sdk/internal';
 import { MemoryTabs } from '../../../../packages/sdk/src/drivers/testing/memory-tabs.js';
 import { TabHost } from '../../../../packages/sdk/src/features/tabs/tab-host.js';
 import { reportStalls } from '../../../../packages/sdk/src/host/stall-report.js';

@@ -2,7 +2,7 @@
  * What users mean by their edits, and what each field must therefore hold. The model has jobs in
  * the form of the last release, and knows nothing of steps, upgrades or the versions of spaces.
  */
-import type { Row } from '@oxbow/sdk/protocol';
+import type { Row } from '@oxbow/sdk/internal';
 import type { Random } from '../world/random.js';
 import { partsOf, SINCE } from './app.js';
 

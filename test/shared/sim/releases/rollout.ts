@@ -3,8 +3,9 @@
  * tab move independently, while some devices are away. Agreement among the replicas would prove
  * nothing here, so the rows are compared with what the users meant (model.ts).
  */
-import { formOf, sameValue, TRANSACT } from '@oxbow/sdk/model';
-import { OxbowError, type Row, type SpaceId } from '@oxbow/sdk/protocol';
+import {
+  formOf, OxbowError, sameValue, TRANSACT, type Row, type SpaceId,
+} from '@oxbow/sdk/internal';
 import { discardHere } from '../../../../packages/sdk/src/features/stored-spaces/discard.js';
 import { work } from '../../../../packages/sdk/src/model/run/transact.js';
 import { Violation } from '../checks/checkers.js';

@@ -2,7 +2,7 @@
  * Gives programs and tabs what `group()` gives a real replica: the tables of the members, the
  * transport to the primary, and a `DeviceGroupHost` that can run the server's code.
  */
-import type { OxbowError } from '@oxbow/sdk/protocol';
+import type { OxbowError } from '@oxbow/sdk/internal';
 import { DeviceGroupHost } from '../../../../packages/sdk/src/features/group/device-group-host.js';
 import { GroupTransport } from '../../../../packages/sdk/src/features/group/group-transport.js';
 import { withRoster } from '../../../../packages/sdk/src/features/group/roster.js';

@@ -3,9 +3,7 @@
  * that the deputy has, and the former primary may go on with its own. So the histories form a tree,
  * and each has a `Truth` for each space. The other checks see the one that the group ends with.
  */
-import { COVERAGE_KEY } from '@oxbow/sdk/internal';
-import { OUTCOME_TABLE } from '@oxbow/sdk/model';
-import { updateKey, type CommitEntry } from '@oxbow/sdk/protocol';
+import { COVERAGE_KEY, OUTCOME_TABLE, updateKey, type CommitEntry } from '@oxbow/sdk/internal';
 import { GROUP_SPACE } from '../../../../packages/sdk/src/features/group/roster.js';
 import type { StoredSpace } from '../../../../packages/server/src/space/store/state-store.js';
 import {

@@ -4,7 +4,7 @@
  * are committed without their authors knowing it, and others wait. Each must take effect once.
  */
 import { createHash } from 'node:crypto';
-import { formIn } from '@oxbow/sdk/model';
+import { formIn } from '@oxbow/sdk/internal';
 import type { Receipt } from '../../../../packages/sdk/src/replica/log/receipt.js';
 import type { ImportOrder, NumberedLine } from '../../../../packages/server/src/group/tasks/import-task.js';
 import { readExportLine } from '../../../../packages/server/src/space/import/export-lines.js';

@@ -7,7 +7,7 @@
  * that only if it meets a device that is ahead before it uses their numbers again. If it does not,
  * the database is deleted, so that the run goes on with a fault that Oxbow promises to survive.
  */
-import { decodeEntry, OxbowError, type CommitEntry } from '@oxbow/sdk/protocol';
+import { decodeEntry, OxbowError, type CommitEntry } from '@oxbow/sdk/internal';
 import type { Done, Storage, Store, StoreOp } from '../../../../packages/sdk/src/drivers/storage/storage.js';
 import {
   HEAD_PREFIX, PLACE_KEY, rangeOf, readSpace, type Place,

@@ -2,7 +2,7 @@
  * Takes a backup of a simulated server, and restores it, in the same steps as the commands `oxbow
  * backup` and `oxbow restore`.
  */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import type { StateStore } from '../../../../packages/server/src/space/store/state-store.js';
 import type { StateExport, StateImport } from '../../../../packages/server/src/snapshots/state-transfer.js';
 

@@ -1,5 +1,5 @@
 /** One simulated server without a disk. It runs the real node with the real PostgreSQL engine. */
-import { appliedEntry, type SpaceId } from '@oxbow/sdk/protocol';
+import { appliedEntry, type SpaceId } from '@oxbow/sdk/internal';
 import type { OrderResult, SpaceOrder } from '../../../../packages/server/src/cluster/order.js';
 import type { OpenGroup, OtherGroups } from '../../../../packages/server/src/engine/engine.js';
 import type { Database, Look, TermId } from '../../../../packages/server/src/engine/postgres/database.js';

@@ -1,5 +1,5 @@
 /** The database of a run, and the nodes that share it. This class plans the faults of both. */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import { matcherOf } from '../../../../packages/server/src/cluster/placement/partition-map.js';
 import { partitionOf } from '../../../../packages/server/src/cluster/placement/space-hash.js';
 import { MemoryDatabase, NO_FAULTS } from '../../../../packages/server/src/engine/postgres/testing/memory-database.js';

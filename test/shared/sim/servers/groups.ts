@@ -2,7 +2,7 @@
  * The groups of the partitions, over all servers: whether each has a leader and equal copies, and
  * which losses it can bear.
  */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import { PartitionMap, slotCount } from '../../../../packages/server/src/cluster/placement/partition-map.js';
 import { quorumSize, type Configuration } from '../../../../packages/server/src/paxos/data/configuration.js';
 import { Violation } from '../checks/checkers.js';

@@ -1,8 +1,7 @@
 /**
  * What a simulated server needs on any engine: its app, tokens, limits and log, and its clients.
  */
-import { kindOf } from '@oxbow/sdk/internal';
-import { TRANSACT } from '@oxbow/sdk/model';
+import { kindOf, TRANSACT } from '@oxbow/sdk/internal';
 import { nodeLimits } from '../../../../packages/server/src/clients/limits.js';
 import type { ServingEngine } from '../../../../packages/server/src/engine/engine.js';
 import type { Node, NodeParts } from '../../../../packages/server/src/host/node.js';

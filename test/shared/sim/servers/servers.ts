@@ -2,7 +2,7 @@
  * All servers of a run. There is one server, or a group and some further nodes that may join it.
  * This class plans their faults. At the end, it compares the states on their disks.
  */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import type { NodeList } from '../../../../packages/server/src/cluster/node-list.js';
 import { quorumSize, type Configuration } from '../../../../packages/server/src/paxos/data/configuration.js';
 import { Violation } from '../checks/checkers.js';

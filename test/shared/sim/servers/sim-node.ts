@@ -3,7 +3,7 @@
  * This class also does what `create-server.ts` and a service supervisor such as systemd do for a
  * real server: it puts damaged data aside, and restarts a node that has ended.
  */
-import type { OxbowError } from '@oxbow/sdk/protocol';
+import type { OxbowError } from '@oxbow/sdk/internal';
 import type { Order, SpaceOrder } from '../../../../packages/server/src/cluster/outputs.js';
 import type { NodeList } from '../../../../packages/server/src/cluster/node-list.js';
 import type { PartitionsStatus } from '../../../../packages/server/src/cluster/status/partitions-status.js';

@@ -3,7 +3,7 @@
  * and also after the faults have ended. So if it unseats each leader that runs it, it is never
  * committed, and the run does not settle.
  */
-import { updateKey } from '@oxbow/sdk/protocol';
+import { updateKey } from '@oxbow/sdk/internal';
 import type { AppCall } from '../../../../packages/server/src/space/running/app-code.js';
 import type { Setting } from '../setting.js';
 import type { World } from '../world/world.js';

@@ -19,7 +19,7 @@ import {
 } from '../../../../packages/server/src/drivers/testing/memory-store.js';
 import { startOf, TRANSACTION_KEYS } from '../../../../packages/server/src/store/records/store-keys.js';
 import { damaged, isSound } from '../../../../packages/server/src/store/records/store-records.js';
-import { OxbowError, type Row, type SpaceId } from '@oxbow/sdk/protocol';
+import { OxbowError, type Row, type SpaceId } from '@oxbow/sdk/internal';
 import { checkExpiryOn } from '../checks/expiry.js';
 import { diskDelayMs, type DiskFaults } from '../world/disk.js';
 import type { Random } from '../world/random.js';

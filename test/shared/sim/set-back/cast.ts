@@ -1,6 +1,7 @@
 /** The app, the server and the devices of a run in which the server goes back (days.ts). */
-import { defineApp, mutation, table, unchecked, type AppDefinition } from '@oxbow/sdk/model';
-import type { OxbowError } from '@oxbow/sdk/protocol';
+import {
+  defineApp, mutation, table, unchecked, type AppDefinition, type OxbowError,
+} from '@oxbow/sdk/internal';
 import { ReplicaHost } from '../../../../packages/sdk/src/host/replica-host.js';
 import { ManualStorage } from '../../../../packages/sdk/src/host/testing/manual-storage.js';
 import type { SpaceReplica } from '../../../../packages/sdk/src/replica/space/space.js';

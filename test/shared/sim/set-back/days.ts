@@ -6,7 +6,7 @@
  * devices return in any order and work on, and at last the operator accepts the data. After the
  * last day, several people share a computer (shared-computer.ts).
  */
-import { keyText } from '@oxbow/sdk/model';
+import { keyText } from '@oxbow/sdk/internal';
 import { askPast } from '../../../../packages/sdk/src/features/multi-space/machine/past-questions.js';
 import { momentOf, PastRead } from '../../../../packages/sdk/src/features/multi-space/past.js';
 import { Violation } from '../checks/checkers.js';

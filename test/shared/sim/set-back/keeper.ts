@@ -1,5 +1,5 @@
 /** A device that opens no space, and only keeps them offline while the server goes back. */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import { Downloader } from '../../../../packages/sdk/src/features/offline/downloader.js';
 import { readSummaries, rowsAt, type StoredSummary } from '../../../../packages/sdk/src/features/stored-spaces/stored.js';
 import { Violation } from '../checks/checkers.js';

@@ -4,8 +4,7 @@
  * faults, so the server keeps its groups in memory, as the primary of a group of devices does.
  */
 import { createHmac } from 'node:crypto';
-import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/model';
-import type { OxbowError } from '@oxbow/sdk/protocol';
+import { defineApp, mutation, table, unchecked, type OxbowError } from '@oxbow/sdk/internal';
 import { query } from '@oxbow/sdk/queries';
 import type { Done } from '../../../../packages/sdk/src/drivers/storage/storage.js';
 import { recordChunks } from '../../../../packages/sdk/src/features/files/drivers/record-chunks.js';

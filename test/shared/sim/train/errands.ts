@@ -2,7 +2,7 @@
  * What the passenger wants to get done on a ride. Each errand is prepared in the office, and moves
  * more data than fits between two tunnels.
  */
-import type { FileId } from '@oxbow/sdk/protocol';
+import type { FileId } from '@oxbow/sdk/internal';
 import { Downloader } from '../../../../packages/sdk/src/features/offline/downloader.js';
 import { LiveNamedQuery } from '../../../../packages/sdk/src/features/queries/machine/live-query.js';
 import { encodedArgs } from '../../../../packages/sdk/src/features/queries/query-call.js';

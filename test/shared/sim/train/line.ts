@@ -3,7 +3,7 @@
  * arrives only when its last packet has, and each tunnel loses everything that is on its way.
  * Nothing is compressed, so a char counts as a byte.
  */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import type { Transport } from '../../../../packages/sdk/src/drivers/transport/transport.js';
 import type { FileOutputs } from '../../../../packages/sdk/src/features/files/machine/outputs.js';
 import { QUIET, SLICES } from '../../../../packages/sdk/src/protocol/wire/message.js';

@@ -1,5 +1,5 @@
 /** The app of a run with workspaces, and the spaces of its one workspace. */
-import { defineApp } from '@oxbow/sdk/model';
+import { defineApp } from '@oxbow/sdk/internal';
 import { defineWorkspaces, homeSpace, workspaceSpace } from '@oxbow/sdk/workspaces';
 import { workspaceId } from '../../../../packages/sdk/src/features/workspaces/machine/spaces.js';
 import type { app } from '../clients/app.js';

@@ -3,7 +3,7 @@
  * compare the rows before and after a commit, and share no code with the mutations or the access
  * rule.
  */
-import type { CommitEntry } from '@oxbow/sdk/protocol';
+import type { CommitEntry } from '@oxbow/sdk/internal';
 import { homeSpace, type InvitationRow, type MemberRow, type WorkspaceRow } from '@oxbow/sdk/workspaces';
 import { canonical, rowsAfter, Violation } from '../checks/checkers.js';
 import { isRepeatOf } from '../checks/repeats.js';

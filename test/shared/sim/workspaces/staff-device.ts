@@ -2,7 +2,7 @@
  * The device of somebody who founds, joins or manages the workspace, and writes in it. Its user
  * tries everything regardless of the role, and its clock is an hour off.
  */
-import type { ReadTx } from '@oxbow/sdk/model';
+import type { ReadTx } from '@oxbow/sdk/internal';
 import { homeSpace } from '@oxbow/sdk/workspaces';
 import { joinSpaces } from '../../../../packages/sdk/src/features/multi-space/machine/joint-spaces.js';
 import { invitationId } from '../../../../packages/sdk/src/features/workspaces/machine/spaces.js';

@@ -58,7 +58,7 @@ function toldOf(opened: Opened): readonly Told[] {
   }));
   const written = mishapsOf(team.conflicts).map((mishap): Told => ({
     id: mishap.id,
-    dismiss: () => mishap.edits.forEach((edit) => edit.accept()),
+    dismiss: () => mishap.edits.forEach((edit) => edit.dismiss()),
     restoring: writeAgain(opened, mishap),
   }));
   return [...cancelled, ...moved, ...invited, ...news, ...written];

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { defineApp, droppedStep, stepsRunAfter, table } from '../entry.js';
+import { defineApp, droppedStep, stepsRunAfter, table } from '../internal.js';
 
 const app = (version: number, ...steps: number[]) => defineApp({
   name: 'test', version, mutations: {},

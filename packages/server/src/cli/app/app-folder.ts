@@ -7,8 +7,8 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { join, resolve, sep } from 'node:path';
-import { lockFolder } from '@oxbow/sdk/disk';
-import { errorMessage, OxbowError } from '@oxbow/sdk/protocol';
+import { lockFolder } from '@oxbow/sdk/internal/disk';
+import { errorMessage, OxbowError } from '@oxbow/sdk/internal';
 
 /** The data directory of the sync server. */
 export const SYNC = 'sync';

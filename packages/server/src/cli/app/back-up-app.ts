@@ -4,8 +4,8 @@
  */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { ensureFolder, removePath, renameOver, syncFile, syncFolder } from '@oxbow/sdk/disk';
-import { errorMessage, OxbowError } from '@oxbow/sdk/protocol';
+import { ensureFolder, removePath, renameOver, syncFile, syncFolder } from '@oxbow/sdk/internal/disk';
+import { errorMessage, OxbowError } from '@oxbow/sdk/internal';
 import { backupData } from '../../backup/backup-data.js';
 import { saveBackup, type BackupReport, type SavedBackup } from '../../backup/backup-file.js';
 import type { PieceSource } from '../../backup/file-copying.js';

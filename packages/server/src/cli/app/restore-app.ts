@@ -5,8 +5,8 @@
  */
 import * as fs from 'node:fs';
 import { basename, join } from 'node:path';
-import { ensureFolder, removePath, renameOver, syncFile, syncFolder } from '@oxbow/sdk/disk';
-import { errorMessage, OxbowError } from '@oxbow/sdk/protocol';
+import { ensureFolder, removePath, renameOver, syncFile, syncFolder } from '@oxbow/sdk/internal/disk';
+import { errorMessage, OxbowError } from '@oxbow/sdk/internal';
 import { restoreData } from '../../backup/backup-data.js';
 import { lockData, type DataLock } from '../../drivers/disk/data-lock.js';
 import { filesIn, FolderStore } from '../../drivers/files/folder-store.js';

@@ -2,7 +2,7 @@
  * The token with which an operator proves to a node that they may give orders. It is read from a
  * file, or computed from the cluster's secret.
  */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { adminTokenOf, mustAdminToken } from '../../admin/admin-http.js';
 import { readClusterSecret, readSecret, unusable } from '../../drivers/settings/settings-file.js';
 

@@ -1,8 +1,7 @@
 /** Sends the requests of operators to a running node: to its HTTP routes under `/cluster`. */
 import * as http from 'node:http';
 import * as https from 'node:https';
-import { exactJson } from '@oxbow/sdk/internal';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { exactJson, OxbowError } from '@oxbow/sdk/internal';
 import { ERROR_TRAILER } from '../../admin/backup-http.js';
 import { adminToken, type ProofFlags } from './admin-token.js';
 import { isAnswer, type Answer } from './answer.js';

@@ -1,6 +1,6 @@
 /** Reads the flags that name a database, for `oxbow serve` and all other commands that use one. */
 import type { Command } from 'commander';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { readSecret } from '../../drivers/settings/settings-file.js';
 import type { DatabasePlace } from '../../engine/postgres/sql/url.js';
 import { withFlags, type Values } from '../flags/flag-table.js';

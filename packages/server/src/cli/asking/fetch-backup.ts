@@ -1,5 +1,5 @@
 /** Asks a running node for a backup. */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { readNode, type NodeFlags } from './ask-node.js';
 
 /** Errors: `backup-failed`, and those of the server, such as `backup-incomplete`. */

@@ -1,4 +1,4 @@
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 
 /**
  * Turns what an operator typed into the HTTP address of a node. The address for clients works, too,

@@ -4,7 +4,7 @@
  * are counted by their cause, with a few examples of each.
  */
 import { inspect } from 'node:util';
-import { sameValue, type AppDefinition } from '@oxbow/sdk/model';
+import { sameValue, type AppDefinition } from '@oxbow/sdk/internal';
 import { BackupReader, type BackupInput, type Progress } from '../../backup/backup-file.js';
 import { hasFields, type LeftToSchema } from '../../space/running/left-to-schema.js';
 import { ConstraintTrial } from './constraint-trial.js';

@@ -3,8 +3,7 @@
  * space, which may not fit in memory. So their claims are sorted on disk, as an import does it.
  */
 import { inspect } from 'node:util';
-import { keyValue, type AppDefinition } from '@oxbow/sdk/model';
-import type { Row } from '@oxbow/sdk/protocol';
+import { keyValue, type AppDefinition, type Row } from '@oxbow/sdk/internal';
 import { constraintClaims, keyClaim, type Claim } from '../../space/import/claims.js';
 import { ClaimSorter } from '../import/claim-sorter.js';
 import { Scratch } from '../import/scratch.js';

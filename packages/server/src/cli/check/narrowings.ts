@@ -5,7 +5,7 @@
  * counts as a stricter one.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { invariant } from '@oxbow/sdk/protocol';
+import { invariant } from '@oxbow/sdk/internal';
 import { definitionIn } from '../../calls/json-schema.js';
 import {
   allowsAnything, fieldOf, LOWER_LIMITS, UPPER_LIMITS, type Limit, type Schema,

@@ -9,8 +9,8 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
-import { renameOver } from '@oxbow/sdk/disk';
-import { errorMessage, OxbowError } from '@oxbow/sdk/protocol';
+import { renameOver } from '@oxbow/sdk/internal/disk';
+import { errorMessage, OxbowError } from '@oxbow/sdk/internal';
 import { isObject, type JsonObject } from '../../calls/reply.js';
 import { canonicalSchema, listIn, sortedEntries } from './canonical-schema.js';
 import { PLACEHOLDERS, type Release, type ReleasedPart } from './release.js';

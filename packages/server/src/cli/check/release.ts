@@ -3,9 +3,9 @@
  * that devices may still send. `oxbow-app.json` holds such a description.
  */
 import { createHash } from 'node:crypto';
-import type { AnySchema, TableConstraints } from '@oxbow/sdk/internal';
-import type { AppDefinition } from '@oxbow/sdk/model';
-import { errorMessage } from '@oxbow/sdk/protocol';
+import {
+  errorMessage, type AnySchema, type AppDefinition, type TableConstraints,
+} from '@oxbow/sdk/internal';
 import type { Schema } from './canonical-schema.js';
 import { describeArguments, describeRows, NO_ARGUMENTS } from './describe-schema.js';
 import { blindSpots } from './narrowings.js';

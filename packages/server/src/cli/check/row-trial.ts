@@ -3,11 +3,10 @@
  * of a backup or a snapshot in their order and keeps none of the app's rows, so a space may be
  * larger than the memory.
  */
-import { MIGRATION_TABLE, validate, validateStored, versionOfRow } from '@oxbow/sdk/internal';
 import {
-  fieldText, FORM_TABLE, sameValue, type AppDefinition, type TableShape,
-} from '@oxbow/sdk/model';
-import { decodeRows, errorMessage, type KeyText, type Row } from '@oxbow/sdk/protocol';
+  decodeRows, errorMessage, fieldText, FORM_TABLE, MIGRATION_TABLE, sameValue, validate,
+  validateStored, versionOfRow, type AppDefinition, type KeyText, type Row, type TableShape,
+} from '@oxbow/sdk/internal';
 import {
   hasFields, reviewedMigration, type LeftToSchema,
 } from '../../space/running/left-to-schema.js';

@@ -5,8 +5,7 @@
  * tries to write it out.
  */
 import { inspect } from 'node:util';
-import type { AnySchema } from '@oxbow/sdk/internal';
-import { sameValue } from '@oxbow/sdk/model';
+import { sameValue, type AnySchema } from '@oxbow/sdk/internal';
 import { jsonSchemaOf } from '../../calls/json-schema.js';
 import { isObject, type JsonObject } from '../../calls/reply.js';
 import { isRecursive, listIn, targetOf } from './canonical-schema.js';

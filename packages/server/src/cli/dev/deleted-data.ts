@@ -5,7 +5,7 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { removePathAsync } from '@oxbow/sdk/disk';
+import { removePathAsync } from '@oxbow/sdk/internal/disk';
 import { belongToNoCluster } from '../../drivers/disk/member-note.js';
 
 /** A file manager deletes one file after the other, and may not have reached the log yet. */

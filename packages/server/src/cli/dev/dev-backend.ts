@@ -4,7 +4,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { errorMessage, OxbowError } from '@oxbow/sdk/protocol';
+import { errorMessage, OxbowError } from '@oxbow/sdk/internal';
 import { asApp } from '../../drivers/process/app-work.js';
 import { loadModule, type Alias } from '../loading/load-source.js';
 import { isBuildFailure, mistakeOf, REBUILD_MS, textOf } from '../loading/mistake.js';

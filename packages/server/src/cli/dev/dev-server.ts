@@ -14,7 +14,7 @@ import { connect, Server } from 'node:net';
 import { join } from 'node:path';
 import { duplexPair, type Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { invariant, OxbowError } from '@oxbow/sdk/protocol';
+import { invariant, OxbowError } from '@oxbow/sdk/internal';
 import { listenError, pathOf } from '../../admin/http.js';
 import { isCallPath } from '../../calls/call-routes.js';
 import { endResponse } from '../../drivers/client-links/end-response.js';

@@ -4,8 +4,7 @@
  * also change while no dev server runs.
  */
 import { join } from 'node:path';
-import type { AppDefinition } from '@oxbow/sdk/model';
-import { errorMessage } from '@oxbow/sdk/protocol';
+import { errorMessage, type AppDefinition } from '@oxbow/sdk/internal';
 import { compareReleases } from '../check/compare.js';
 import { findingText } from '../check/finding.js';
 import { readRelease, RELEASE_FILE, writeRelease } from '../check/release-file.js';

@@ -3,8 +3,7 @@
  * would serve rows that contradict their types, and would commit what a half-written step returns.
  */
 import { join } from 'node:path';
-import type { AppDefinition } from '@oxbow/sdk/model';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError, type AppDefinition } from '@oxbow/sdk/internal';
 import { withStoppedStore } from '../../backup/backup-data.js';
 import { recordsIn } from '../../backup/state-records.js';
 import { mustBelongTo } from '../../drivers/disk/app-note.js';

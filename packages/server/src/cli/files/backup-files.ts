@@ -4,8 +4,8 @@
  */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { ensureFolder } from '@oxbow/sdk/disk';
-import { errorMessage, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import { ensureFolder } from '@oxbow/sdk/internal/disk';
+import { errorMessage, OxbowError, type SpaceId } from '@oxbow/sdk/internal';
 import { give, ownerOf } from '../../backup/backup-data.js';
 import {
   called, copyFiles, deleteFolders, forAllFiles, readFile, skippingUnreadable, sourceOf,

@@ -4,7 +4,7 @@
  */
 import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import { OxbowError, type SpaceId } from '@oxbow/sdk/internal';
 import { deleteFolders } from '../../backup/file-copying.js';
 import { filesIn, FolderStore, keptIn } from '../../drivers/files/folder-store.js';
 import type { ChunkStore } from '../../files/chunk-store.js';

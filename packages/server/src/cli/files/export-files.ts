@@ -1,9 +1,10 @@
 /** `oxbow space export --files`: saves the files that the exported rows name, each in one piece. */
 import * as fs from 'node:fs/promises';
 import { join } from 'node:path';
-import { removePathAsync, renameOverAsync } from '@oxbow/sdk/disk';
-import { IdsInTexts, parseJson } from '@oxbow/sdk/internal';
-import { errorMessage, fileIdsIn, OxbowError, type FileId, type SpaceId } from '@oxbow/sdk/protocol';
+import { removePathAsync, renameOverAsync } from '@oxbow/sdk/internal/disk';
+import {
+  errorMessage, fileIdsIn, IdsInTexts, OxbowError, parseJson, type FileId, type SpaceId,
+} from '@oxbow/sdk/internal';
 import type { BackedUpFile } from '../../backup/backup-contents.js';
 import { forAllFiles, readFile, sourceOf, type PieceSource } from '../../backup/file-copying.js';
 import type { NodeFlags } from '../asking/ask-node.js';

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
-import type { FileId } from '@oxbow/sdk/protocol';
+import type { FileId } from '@oxbow/sdk/internal';
 import { backupBytes, BackupReader, saveBackup } from '../../backup/backup-file.js';
 import { cutFile, refusalOf, type CutFile } from '../../drivers/testing/file-client.js';
 import { app } from '../../drivers/testing/test-app.js';

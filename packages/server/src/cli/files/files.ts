@@ -1,6 +1,6 @@
 /** `oxbow files …`: orders about the bytes of files, for a running server. */
 import { Command } from 'commander';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import type { Answer } from '../asking/answer.js';
 import { askNode, URL_FLAG, type NodeFlags } from '../asking/ask-node.js';
 import { say } from '../program/terminal.js';

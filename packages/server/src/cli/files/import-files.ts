@@ -6,11 +6,10 @@
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import { buffer } from 'node:stream/consumers';
-import { exactJson } from '@oxbow/sdk/internal';
 import {
-  errorMessage, fileIdOf, fileRules, OxbowError,
-  type FileId, type Piece, type SpaceId, type Upload,
-} from '@oxbow/sdk/protocol';
+  errorMessage, exactJson, fileIdOf, fileRules, OxbowError, type FileId, type Piece, type SpaceId,
+  type Upload,
+} from '@oxbow/sdk/internal';
 import { forAllFiles } from '../../backup/file-copying.js';
 import { readNode, type NodeFlags } from '../asking/ask-node.js';
 import { tellMissing } from './backup-files.js';

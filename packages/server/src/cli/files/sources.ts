@@ -1,9 +1,9 @@
 /** Where commands read the pieces of files: from a running node, or from the disk of a server. */
 import { buffer } from 'node:stream/consumers';
-import { IdsInTexts } from '@oxbow/sdk/internal';
-import { FILE_TABLE, fileOfRow, type FileRow } from '@oxbow/sdk/model';
-import { encodeRow, errorMessage, fileIdsIn, OxbowError } from '@oxbow/sdk/protocol';
-import type { FileId, SpaceId } from '@oxbow/sdk/protocol';
+import {
+  encodeRow, errorMessage, FILE_TABLE, fileIdsIn, fileOfRow, IdsInTexts, OxbowError, type FileId,
+  type FileRow, type SpaceId,
+} from '@oxbow/sdk/internal';
 import { withStoppedStore } from '../../backup/backup-data.js';
 import { sourceOf, type PieceSource } from '../../backup/file-copying.js';
 import { readSpace } from '../../backup/space-figures.js';

@@ -2,7 +2,7 @@
  * Reads the flags that name a store of files, for `oxbow serve` and for commands without a server.
  */
 import { Option, type Command } from 'commander';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { changed } from '../../backup/file-copying.js';
 import { memberNotes } from '../../drivers/disk/member-note.js';
 import { FolderStore } from '../../drivers/files/folder-store.js';

@@ -3,7 +3,7 @@
  * command and the type of their values are derived from the rows.
  */
 import { Option, type Command } from 'commander';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 
 export interface Flag {
   /** Such as `<file>`, or `<origins...>` for several. Undefined: the flag is a switch. */

@@ -7,7 +7,7 @@ import { existsSync, readdirSync, statSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { basename, dirname, join, sep } from 'node:path';
 import type { Command } from 'commander';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 
 /** What the help calls a value that is a path. */
 const PATH = /<(app|files?|file-or-url|folder|module|path)>/u;

@@ -4,9 +4,9 @@
  * copy on disk. Only the shared texts of one space stay in memory, to find the files they name.
  */
 import { createHash } from 'node:crypto';
-import { IdsInTexts } from '@oxbow/sdk/internal';
-import { FORM_TABLE, formIn } from '@oxbow/sdk/model';
-import { fileIdsIn, invariant, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import {
+  fileIdsIn, FORM_TABLE, formIn, IdsInTexts, invariant, OxbowError, type SpaceId,
+} from '@oxbow/sdk/internal';
 import type { NumberedLine } from '../../group/tasks/import-task.js';
 import { BadLine, badLine } from '../../space/import/bad-line.js';
 import {

@@ -2,7 +2,7 @@
  * Sums up what the check of a file has found. It keeps only a count and the first few lines of each
  * kind, so that a million bad lines take little memory and give a report that one can read.
  */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import type { Mistake } from '../../space/import/bad-line.js';
 
 const EXAMPLES_MAX = 3;

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { StringDecoder } from 'node:string_decoder';
 import { v4 as uuid } from 'uuid';
-import { errorMessage, invariant, OxbowError } from '@oxbow/sdk/protocol';
+import { errorMessage, invariant, OxbowError } from '@oxbow/sdk/internal';
 
 const CHUNK_BYTES = 64 * 1024;
 

@@ -3,7 +3,7 @@
  * editor or a shell: Notepad adds a byte order mark and CRLF, and `>` in Windows PowerShell writes
  * UTF-16.
  */
-import { limits, OxbowError } from '@oxbow/sdk/protocol';
+import { limits, OxbowError } from '@oxbow/sdk/internal';
 import type { NumberedLine } from '../../group/tasks/import-task.js';
 import { badLine } from '../../space/import/bad-line.js';
 

@@ -1,7 +1,5 @@
 /** What the loaders of built modules and of source files share. */
-import { isApp } from '@oxbow/sdk/model';
-import type { AppDefinition } from '@oxbow/sdk/model';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { isApp, OxbowError, type AppDefinition } from '@oxbow/sdk/internal';
 
 export const SAVE_AS_UTF8 = 'The file is in UTF-16, which `>` writes in Windows PowerShell. Save it as UTF-8.';
 

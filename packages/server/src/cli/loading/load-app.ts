@@ -2,8 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import type { AppDefinition } from '@oxbow/sdk/model';
-import { errorMessage, OxbowError } from '@oxbow/sdk/protocol';
+import { errorMessage, OxbowError, type AppDefinition } from '@oxbow/sdk/internal';
 import { asApp } from '../../drivers/process/app-work.js';
 import { mistakeOf, textOf } from './mistake.js';
 import { WatchedFiles } from './watched-files.js';

@@ -1,5 +1,5 @@
 /** Describes why an app cannot be served, for a terminal and for Vite's overlay. */
-import { errorMessage, OxbowError } from '@oxbow/sdk/protocol';
+import { errorMessage, OxbowError } from '@oxbow/sdk/internal';
 import type { BuildFailure } from 'esbuild';
 import { SAVE_AS_UTF8 } from './app-module.js';
 

@@ -1,5 +1,5 @@
 /** Reads the columns and keys of a team's tables from PostgreSQL's catalog. */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import type { Connection } from '../../engine/postgres/sql/connection.js';
 
 const SAMPLE_ROWS = 100_000;

@@ -2,7 +2,7 @@
  * Finds the chains of foreign keys that lead from a table to one for which `--space` can be
  * computed.
  */
-import { errorMessage, OxbowError } from '@oxbow/sdk/protocol';
+import { errorMessage, OxbowError } from '@oxbow/sdk/internal';
 import type { Connection } from '../../engine/postgres/sql/connection.js';
 import { readForeignKeys, type ForeignKey } from './catalog.js';
 

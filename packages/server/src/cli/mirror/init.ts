@@ -3,7 +3,7 @@
  * as `@oxbow/sdk/mirror` converts them (docs/reference/mirror.md, "Values").
  */
 import { mirrorSql, type ReadTable } from '@oxbow/sdk/mirror';
-import { isReserved, isSpaceId, OxbowError } from '@oxbow/sdk/protocol';
+import { isReserved, isSpaceId, OxbowError } from '@oxbow/sdk/internal';
 import { Connection } from '../../engine/postgres/sql/connection.js';
 import { readDatabaseUrl } from '../../engine/postgres/sql/url.js';
 import { complain } from '../program/terminal.js';

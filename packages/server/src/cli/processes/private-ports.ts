@@ -3,7 +3,7 @@
  * to them.
  */
 import { createServer } from 'node:net';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 
 /**
  * No system takes ports from this range for outgoing connections. Otherwise a connection of any

@@ -5,7 +5,7 @@
 import { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { inspect } from 'node:util';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import type { Order } from '../../cluster/order.js';
 import { watchdog } from '../../drivers/watchdog/watchdog.js';
 import { systemClock } from '../../drivers/process/host-clock.js';

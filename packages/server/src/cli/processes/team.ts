@@ -21,8 +21,7 @@
 import { fork, type ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
-import { backoffMs } from '@oxbow/sdk/internal';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { backoffMs, OxbowError } from '@oxbow/sdk/internal';
 import type { Order } from '../../cluster/order.js';
 import { memberNotes } from '../../drivers/disk/member-note.js';
 import { clearProcess, dataOfProcess, otherProcesses } from '../../drivers/disk/process-data.js';

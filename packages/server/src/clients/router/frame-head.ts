@@ -3,10 +3,10 @@
  * write these two fields first, so the rest need not be decoded. Other programs may write the
  * fields in another order. Their frames are decoded completely.
  */
-import { ruleOf, type FrameKind } from '@oxbow/sdk/internal';
 import {
-  decodeCertificate, decodeMessage, decodePeerMessage, isSpaceId, limits, OxbowError, type SpaceId,
-} from '@oxbow/sdk/protocol';
+  decodeCertificate, decodeMessage, decodePeerMessage, isSpaceId, limits, OxbowError, ruleOf,
+  type FrameKind, type SpaceId,
+} from '@oxbow/sdk/internal';
 
 export interface FrameHead {
   readonly kind: FrameKind;

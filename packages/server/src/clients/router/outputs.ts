@@ -1,5 +1,5 @@
 /** What the router of a node asks its host to do. */
-import type { Hello } from '@oxbow/sdk/protocol';
+import type { Hello } from '@oxbow/sdk/internal';
 import type { Claims, ConnectionOutputs, Counter } from '../outputs.js';
 
 /**

@@ -5,9 +5,8 @@
  */
 import {
   decodeQuery, decodeUnquery, encodeAnswer, idEndedBy, QUERIES, QUERIES_PER_LINK_MAX,
-  TOO_MANY_QUERIES, type QueryRefusal,
+  TOO_MANY_QUERIES, type QueryRefusal, type SpaceId,
 } from '@oxbow/sdk/internal';
-import type { SpaceId } from '@oxbow/sdk/protocol';
 
 export interface QueryWays {
   /**

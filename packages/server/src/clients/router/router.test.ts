@@ -1,10 +1,9 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { encodeCall } from '@oxbow/sdk/internal';
 import {
-  encodeMessage, encodePeerMessage, encodeUpdate, signableKey, signableUpdate,
-} from '@oxbow/sdk/protocol';
-import type { CertificateMessage, PeerMessage } from '@oxbow/sdk/protocol';
+  encodeCall, encodeMessage, encodePeerMessage, encodeUpdate, signableKey, signableUpdate,
+  type CertificateMessage, type PeerMessage,
+} from '@oxbow/sdk/internal';
 import { nodeLimits } from '../limits.js';
 import { keyNamed, replicaWith, testCertifier } from '../../group/testing/test-certifier.js';
 import { FIRST_HISTORY, spaceOf, TestServer } from '../../group/testing/test-server.js';

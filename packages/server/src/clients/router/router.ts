@@ -8,7 +8,7 @@
  *
  * The router holds no spaces and no rows. Rights are checked by the leader that executes an update.
  */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import { ConnectionTable } from '../connection-table.js';
 import type { ConnectionParts } from '../connection.js';
 import type { Claims, LinkId, Refusal } from '../outputs.js';

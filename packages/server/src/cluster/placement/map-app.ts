@@ -5,8 +5,7 @@
  *
  * Other groups have a space of the same name, with nothing but their seal.
  */
-import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/model';
-import type { Row } from '@oxbow/sdk/protocol';
+import { defineApp, mutation, reject, table, unchecked, type Row } from '@oxbow/sdk/internal';
 import type { Member } from '../../paxos/data/configuration.js';
 import { busyGroups, type Named } from './intention.js';
 import {

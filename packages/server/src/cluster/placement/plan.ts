@@ -14,7 +14,7 @@
  * The first plan begins with one group that has all slots and no nodes. So it has one group for
  * each node. The rules for every plan are in `plan.test.ts`.
  */
-import { invariant } from '@oxbow/sdk/protocol';
+import { invariant } from '@oxbow/sdk/internal';
 import { Followers } from './followers.js';
 import { leadersOf, mergeLed, shareLeads, type Draft, type PlacedNode } from './leads.js';
 

@@ -4,7 +4,7 @@
  * file must never change the result, or spaces would no longer be found. The hash is MurmurHash3
  * (32 bits, seed 0) of the name in UTF-8.
  */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 
 /** The size of the ring: the number of different hashes. */
 export const RING = 2 ** 32;

@@ -2,7 +2,7 @@
  * Connections between nodes that run in one process, without sockets, for tests. The caller decides
  * when the messages are delivered: from a queue, or in the virtual time of a simulation.
  */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import {
   oldChannels, type NodeChannel, type NodeLinkEvents, type NodeLinks, type NodeLinkState,
 } from '../node-links.js';

@@ -4,9 +4,8 @@
  */
 import { isUtf8 } from 'node:buffer';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { OWN_ANSWER_HEADER } from '@oxbow/sdk/internal';
+import { limits, OWN_ANSWER_HEADER } from '@oxbow/sdk/internal';
 import { TLSSocket } from 'node:tls';
-import { limits } from '@oxbow/sdk/protocol';
 import {
   isCallPath, MCP_PATH, methodsFor, routeOf, type Admitted, type CallRoutes, type RequestHead,
 } from '../../calls/call-routes.js';

@@ -5,7 +5,7 @@
  */
 import type { IncomingHttpHeaders } from 'node:http';
 import { isIP } from 'node:net';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 
 /** `near` allows pages from this machine, and pages that have the same IP address as the server. */
 export type Origins = readonly string[] | 'near';

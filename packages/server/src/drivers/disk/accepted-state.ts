@@ -5,8 +5,8 @@
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { removePath, renameOver, syncFolder } from '@oxbow/sdk/disk';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { removePath, renameOver, syncFolder } from '@oxbow/sdk/internal/disk';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { belongToNoCluster } from './member-note.js';
 
 /** The folder exists only when the state in it is complete. */

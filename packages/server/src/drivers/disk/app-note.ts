@@ -3,7 +3,7 @@
  * not say so. The server of another app would read them as its own, and refuse updates that clients
  * still send.
  */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { noteFile, type NoteFile } from './note-file.js';
 
 const FILE = 'app.json';

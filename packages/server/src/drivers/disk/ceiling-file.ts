@@ -9,8 +9,8 @@ import { fdatasync, readFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { fileModeIn, syncFolder } from '@oxbow/sdk/disk';
-import type { OxbowError } from '@oxbow/sdk/protocol';
+import { fileModeIn, syncFolder } from '@oxbow/sdk/internal/disk';
+import type { OxbowError } from '@oxbow/sdk/internal';
 import { dataError } from './data-error.js';
 
 export interface CeilingFile {

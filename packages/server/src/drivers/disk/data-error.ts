@@ -1,6 +1,6 @@
 /** The error for a file of the data directory that cannot be used. */
-import { isDiskFull } from '@oxbow/sdk/disk';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { isDiskFull } from '@oxbow/sdk/internal/disk';
+import { OxbowError } from '@oxbow/sdk/internal';
 
 /** Returns `disk-full` or `data-unavailable`. */
 export function dataError(path: string, cause: unknown): OxbowError {

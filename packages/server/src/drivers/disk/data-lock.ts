@@ -3,8 +3,8 @@
  */
 import * as fs from 'node:fs';
 import { join, resolve } from 'node:path';
-import { lockFolder, type FolderLock } from '@oxbow/sdk/disk';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { lockFolder, type FolderLock } from '@oxbow/sdk/internal/disk';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { shellWord } from '../process/printable.js';
 import { ensureData } from './process-data.js';
 

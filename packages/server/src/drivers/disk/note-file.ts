@@ -1,7 +1,7 @@
 /** Stores a few fields in a small file. Writing blocks the process, so use it rarely. */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { fileModeIn, removePath, renameOver, syncFolder } from '@oxbow/sdk/disk';
+import { fileModeIn, removePath, renameOver, syncFolder } from '@oxbow/sdk/internal/disk';
 import { fieldsIn, parseJson } from '@oxbow/sdk/internal';
 import { dataError } from './data-error.js';
 

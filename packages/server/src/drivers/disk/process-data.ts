@@ -4,7 +4,7 @@
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { ensureFolder, ensureSubfolder, removePath, renameOver } from '@oxbow/sdk/disk';
+import { ensureFolder, ensureSubfolder, removePath, renameOver } from '@oxbow/sdk/internal/disk';
 import { isStray } from './stray-files.js';
 
 const FOLDER = 'processes';

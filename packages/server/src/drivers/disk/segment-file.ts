@@ -17,9 +17,9 @@ import { promisify } from 'node:util';
 import {
   ensureSubfolder, fileModeIn, removePath, removePathAsync, renameOverAsync, syncBusyFolder,
   syncFolder,
-} from '@oxbow/sdk/disk';
+} from '@oxbow/sdk/internal/disk';
 import { useNativeCrc32 } from '../../log/wal/crc32.js';
-import type { OxbowError } from '@oxbow/sdk/protocol';
+import type { OxbowError } from '@oxbow/sdk/internal';
 import type { SegmentDirectory, SegmentFile } from '../../log/wal/append-file.js';
 import { dataError } from './data-error.js';
 

@@ -5,7 +5,7 @@
 import * as fs from 'node:fs/promises';
 import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
-import { removePathAsync } from '@oxbow/sdk/disk';
+import { removePathAsync } from '@oxbow/sdk/internal/disk';
 
 const ROUNDS = 50;
 const WRITE = Buffer.alloc(4_096, 0x6f);

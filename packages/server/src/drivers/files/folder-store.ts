@@ -9,8 +9,8 @@ import * as fs from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import {
   ensureSubfolder, fileModeIn, isDiskFull, removePathAsync, renameOverAsync, syncBusyFolder,
-} from '@oxbow/sdk/disk';
-import { errorMessage, OxbowError, type Piece, type SpaceId } from '@oxbow/sdk/protocol';
+} from '@oxbow/sdk/internal/disk';
+import { errorMessage, OxbowError, type Piece, type SpaceId } from '@oxbow/sdk/internal';
 import { folderKey, isPlace, pieceOfName, spaceKey, spaceOfKey } from '../../files/chunk-store.js';
 import type { ChunkStore, Done, Folder, Found } from '../../files/chunk-store.js';
 import { reservedBytes, sizeText } from '../process/disk-room.js';

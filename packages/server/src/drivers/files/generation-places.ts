@@ -2,9 +2,8 @@
 import { randomUUID } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import { ensureFolder } from '@oxbow/sdk/disk';
-import { isCount } from '@oxbow/sdk/internal';
-import { errorMessage, OxbowError } from '@oxbow/sdk/protocol';
+import { ensureFolder } from '@oxbow/sdk/internal/disk';
+import { errorMessage, isCount, OxbowError } from '@oxbow/sdk/internal';
 import type { Found } from '../../files/chunk-store.js';
 import { Generation, type OwnGeneration } from '../../files/generation.js';
 import { noteFile } from '../disk/note-file.js';

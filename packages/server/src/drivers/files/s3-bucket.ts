@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import type * as Aws from '@aws-sdk/client-s3';
-import { errorMessage, OxbowError } from '@oxbow/sdk/protocol';
+import { errorMessage, OxbowError } from '@oxbow/sdk/internal';
 import type { S3Place } from './s3-options.js';
 
 /** A bundler must neither demand the package nor include it, so the import names a variable. */

@@ -1,5 +1,5 @@
 /** Where an S3 store is, and how the server reaches it. */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 
 /** The S3 bucket in which the server stores attached files. */
 export interface S3Options {

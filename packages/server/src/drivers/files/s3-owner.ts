@@ -3,7 +3,7 @@
  * name. So a second one with the same bucket, such as a trial of a restore, would delete the files
  * of the first. The object `owner` has the id of the cluster that came first. Others only read.
  */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import type { S3Bucket } from './s3-bucket.js';
 
 export interface OwnerParts {

@@ -1,5 +1,5 @@
 /** Keeps chunks in an S3 bucket that all nodes share: `PREFIX/SPACE/PLACE/N`. */
-import type { Piece, SpaceId } from '@oxbow/sdk/protocol';
+import type { Piece, SpaceId } from '@oxbow/sdk/internal';
 import { folderKey, isPlace, pieceOfName, spaceKey, spaceOfKey } from '../../files/chunk-store.js';
 import type { ChunkStore, Done, Folder, Found } from '../../files/chunk-store.js';
 import type { S3Bucket } from './s3-bucket.js';

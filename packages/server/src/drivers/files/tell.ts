@@ -1,4 +1,4 @@
-import type { OxbowError } from '@oxbow/sdk/protocol';
+import type { OxbowError } from '@oxbow/sdk/internal';
 import type { Found } from '../../files/chunk-store.js';
 
 /** Calls `done` outside the promise chain, so that an exception in it is not swallowed. */

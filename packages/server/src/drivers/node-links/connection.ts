@@ -14,7 +14,7 @@
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { performance } from 'node:perf_hooks';
-import { errorMessage, OxbowError } from '@oxbow/sdk/protocol';
+import { errorMessage, OxbowError } from '@oxbow/sdk/internal';
 import { afterTurnEnd } from '../process/turn-end.js';
 import { frameHeader, frameKind, FrameReader } from './frame.js';
 import { Greeting, type Dial, type Greeter, type Problem, type Proven } from './greeting.js';

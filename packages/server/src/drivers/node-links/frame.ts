@@ -4,7 +4,7 @@
  * `FrameReader` puts the frames together again. A length above the limit is refused before any of
  * its bytes are stored. Otherwise four random bytes could reserve four gigabytes.
  */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 
 export const FRAME_HEADER_BYTES = 5;
 

@@ -2,7 +2,7 @@
  * All limits and periods of the links between nodes, with assertions about how they depend on each
  * other.
  */
-import { invariant } from '@oxbow/sdk/protocol';
+import { invariant } from '@oxbow/sdk/internal';
 import { allChannels, type NodeChannel } from '../../cluster/node-links.js';
 import { CLUSTER_NODES_MAX } from '../../cluster/node-list.js';
 import { paxosLimits } from '../../paxos/data/limits.js';

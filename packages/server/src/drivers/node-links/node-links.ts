@@ -10,7 +10,7 @@
 import { createHmac, randomBytes } from 'node:crypto';
 import { createServer, connect, type AddressInfo, type Server, type Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import {
   allChannels, oldChannels,
   type NodeChannel, type NodeLinkEvents, type NodeLinks, type NodeLinkState,

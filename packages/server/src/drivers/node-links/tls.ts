@@ -9,7 +9,7 @@
 import { X509Certificate } from 'node:crypto';
 import { connect as tlsConnect, createServer, createSecureContext, type ConnectionOptions, type PeerCertificate, type SecureContextOptions, type TLSSocket } from 'node:tls';
 import type { Server, Socket } from 'node:net';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import type { Logger } from '../process/log.js';
 import { readPem, stampOf } from '../settings/settings-file.js';
 

@@ -3,8 +3,7 @@ import {
   createCipheriv, createDecipheriv, createHash, createHmac, createPrivateKey, createPublicKey, sign,
   verify, type KeyObject,
 } from 'node:crypto';
-import { replicaOfKeyHash } from '@oxbow/sdk/protocol';
-import type { ReplicaId, SignatureCheck } from '@oxbow/sdk/protocol';
+import { replicaOfKeyHash, type ReplicaId, type SignatureCheck } from '@oxbow/sdk/internal';
 
 const KEY_BYTES = 32;
 /** What stands before the raw bytes of a private key in PKCS #8, and of a public one in SPKI. */

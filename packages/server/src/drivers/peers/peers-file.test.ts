@@ -2,8 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { isRevokedBy } from '@oxbow/sdk/protocol';
-import type { Certificate } from '@oxbow/sdk/protocol';
+import { isRevokedBy, type Certificate } from '@oxbow/sdk/internal';
 import { silentLogger } from '../process/log.js';
 import { addPeersKey, certifierOf } from './peers-file.js';
 import { isSigned } from './ed25519.js';

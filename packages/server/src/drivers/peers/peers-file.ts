@@ -15,8 +15,9 @@
  */
 import { randomBytes } from 'node:crypto';
 import { existsSync, statSync, writeFileSync } from 'node:fs';
-import { errorMessage, isReplicaId, limits, OxbowError } from '@oxbow/sdk/protocol';
-import type { Revocation, Revocations } from '@oxbow/sdk/protocol';
+import {
+  errorMessage, isReplicaId, limits, OxbowError, type Revocation, type Revocations,
+} from '@oxbow/sdk/internal';
 import type { Certifier } from '../../clients/certifier.js';
 import type { Logger } from '../process/log.js';
 import { shellWord } from '../process/printable.js';

@@ -8,7 +8,7 @@
  * ones again. They have the same `space` and `csn`.
  */
 import { closeSync, openSync } from 'node:fs';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { pino } from 'pino';
 import type { SpaceEntries } from '../../space/store/state-store.js';
 import type { Logger } from './log.js';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { createLogger } from './log.js';
 
 test('a log line is one JSON object with level, time, event and fields', () => {

@@ -3,7 +3,7 @@
  * tokens or secrets to the logger. If one does by mistake, the list below hides them.
  */
 import { fstatSync } from 'node:fs';
-import { errorMessage } from '@oxbow/sdk/protocol';
+import { errorMessage } from '@oxbow/sdk/internal';
 import { pino, type DestinationStream } from 'pino';
 import type { LogLevel } from '../../clients/outputs.js';
 import { printable } from './printable.js';

@@ -2,7 +2,7 @@
  * A value in a JSON file of the operator, with its place. Each way to read it checks the type, and
  * each error names the file, the line and the field.
  */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { parseJson, quotedName, type JsonNode } from './json-syntax.js';
 import { readText, unusable, type SettingsFile } from './settings-file.js';
 

@@ -7,7 +7,7 @@
  */
 import { isUtf8 } from 'node:buffer';
 import { readFileSync, statSync } from 'node:fs';
-import { errorMessage, OxbowError } from '@oxbow/sdk/protocol';
+import { errorMessage, OxbowError } from '@oxbow/sdk/internal';
 
 export interface SettingsFile {
   readonly path: string;

@@ -3,7 +3,7 @@
  * requests until there is a new one. These functions try again, as the SDK or an operator does.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { CommitEntry, SpaceId } from '@oxbow/sdk/protocol';
+import type { CommitEntry, SpaceId } from '@oxbow/sdk/internal';
 import type { RawClient } from './raw-client.js';
 
 /** With these codes, the pages for operators say that a partition has no leader. */

@@ -2,8 +2,8 @@
 import { createHash, createHmac } from 'node:crypto';
 import {
   fileIdOf, fileRules, filesUrlOf, fileTarget, readTicket, signableFile, TICKET_QUESTION,
-} from '@oxbow/sdk/protocol';
-import type { FileId, FileRequest, Piece, SpaceId, Ticket, Upload } from '@oxbow/sdk/protocol';
+  type FileId, type FileRequest, type Piece, type SpaceId, type Ticket, type Upload,
+} from '@oxbow/sdk/internal';
 import type { RawClient } from './raw-client.js';
 
 export interface CutFile {

@@ -4,7 +4,7 @@
  * records equal those of the LMDB store byte for byte, so digests of both can be compared.
  */
 import { createHash } from 'node:crypto';
-import { invariant, type SpaceId } from '@oxbow/sdk/protocol';
+import { invariant, type SpaceId } from '@oxbow/sdk/internal';
 import { nodeLimits } from '../../clients/limits.js';
 import type {
   Expired, ExpiryAsk, PastAsk, PastFound, SpaceEntries, StoredSpace, StorePlace,

@@ -1,5 +1,5 @@
 /** Makes the states of new groups, as resharding/group-copies.ts does, but in memory. */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import type { GroupStates } from '../../resharding/group-states.js';
 import { SpaceCopies, type CopyPlan, type RoundEnd } from '../../resharding/space-copies.js';
 import { MemoryRecords, type MemoryDisk } from './memory-disk.js';

@@ -4,7 +4,7 @@
  * completely or not at all. In a crash, the transactions that still wait are lost. All waiting goes
  * through `later`, so the virtual time of the simulation controls it.
  */
-import { invariant, OxbowError, type Row, type SpaceId } from '@oxbow/sdk/protocol';
+import { invariant, OxbowError, type Row, type SpaceId } from '@oxbow/sdk/internal';
 import {
   type Expired, type ExpiryAsk, type LoggedSlot, type RowBatch,
   SpaceTooLarge, type PastAsk, type PastFound, type SpaceEntries, type StateStore, type StoredSpace,

@@ -6,7 +6,7 @@ import { WebSocket } from 'ws';
 import {
   decodeMessage, encodeMessage, PROTOCOL_NEWEST,
   type CommitEntry, type Message, type ReplicaId, type SpaceId, type Summary, type Update,
-} from '@oxbow/sdk/protocol';
+} from '@oxbow/sdk/internal';
 
 type MessageOf<K extends Message['kind']> = Extract<Message, { readonly kind: K }>;
 

@@ -3,7 +3,7 @@
  * one may be refused, and one gives money to another space. Two are wrong on purpose.
  */
 import { connect } from 'node:net';
-import { defineApp, mutation, reject, table, unchecked, type ReadTx } from '@oxbow/sdk/model';
+import { defineApp, mutation, reject, table, unchecked, type ReadTx } from '@oxbow/sdk/internal';
 
 export interface Item {
   readonly id: string;

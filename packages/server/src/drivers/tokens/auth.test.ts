@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { exportJWK, jwtVerify, SignJWT } from 'jose';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { OxbowError, type ReplicaId } from '@oxbow/sdk/protocol';
+import { OxbowError, type ReplicaId } from '@oxbow/sdk/internal';
 import type { Claims, Refusal } from '../../clients/outputs.js';
 import { createVerifier, type AuthOptions } from './auth.js';
 

@@ -11,8 +11,7 @@ import { createPublicKey, type KeyObject } from 'node:crypto';
 import {
   errors, jwtVerify, type JWTPayload, type JWTVerifyGetKey, type JWTVerifyOptions,
 } from 'jose';
-import { exactJson } from '@oxbow/sdk/internal';
-import { limits, OxbowError, type ReplicaId } from '@oxbow/sdk/protocol';
+import { exactJson, limits, OxbowError, type ReplicaId } from '@oxbow/sdk/internal';
 import { nodeLimits } from '../../clients/limits.js';
 import type { Claims, Refusal } from '../../clients/outputs.js';
 import { silentLogger, type Logger } from '../process/log.js';

@@ -4,7 +4,7 @@
  * that the function itself has failed, for instance because its database is down. That says nothing
  * about the user, so the client may try again after a moment instead of minutes.
  */
-import { limits, OxbowError, type ReplicaId } from '@oxbow/sdk/protocol';
+import { limits, OxbowError, type ReplicaId } from '@oxbow/sdk/internal';
 import type { Claims, Refusal } from '../../clients/outputs.js';
 import { invalid, isUser, rightsOf } from './claims.js';
 

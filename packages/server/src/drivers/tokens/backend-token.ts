@@ -3,7 +3,7 @@
  * dev loop cannot sign tokens for each kind of `auth`.
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import type { Verifier } from './auth.js';
 
 /** What a backend needs to reach the server. */

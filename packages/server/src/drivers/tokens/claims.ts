@@ -2,7 +2,7 @@
  * Checks the user and the rights that a token or the operator's function gives, and brings the
  * rights into one form.
  */
-import { limits } from '@oxbow/sdk/protocol';
+import { limits } from '@oxbow/sdk/internal';
 import type { Claims, Refusal } from '../../clients/outputs.js';
 
 export function invalid(why: string): Refusal {

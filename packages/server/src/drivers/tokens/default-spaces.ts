@@ -6,7 +6,7 @@
  * Braces also mark the tag that keeps spaces together, as in `{site-7}/open`. A placeholder that
  * was taken for a tag would give all users one space, so doubtful cases are refused or warned of.
  */
-import { isSpaceId, OxbowError } from '@oxbow/sdk/protocol';
+import { isSpaceId, OxbowError } from '@oxbow/sdk/internal';
 import type { Claims, Refusal } from '../../clients/outputs.js';
 import type { Logger } from '../process/log.js';
 import { claimAt, rightsOf } from './claims.js';

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { exportJWK, SignJWT } from 'jose';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import type { ReplicaId } from '@oxbow/sdk/protocol';
+import type { ReplicaId } from '@oxbow/sdk/internal';
 import type { Claims, Refusal } from '../../clients/outputs.js';
 import type { Logger } from '../process/log.js';
 import { createVerifier } from './auth.js';

@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto';
 import { lstatSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { removePath } from '@oxbow/sdk/disk';
+import { removePath } from '@oxbow/sdk/internal/disk';
 import type { AppCall, AsApp } from '../../space/running/app-code.js';
 import { asApp } from '../process/app-work.js';
 import { systemClock } from '../process/host-clock.js';

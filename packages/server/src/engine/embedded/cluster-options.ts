@@ -1,5 +1,5 @@
 /** The options for a server in a cluster. They are checked before any file or port is opened. */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { mustBeLabels, type NodeLabels } from '../../cluster/node-labels.js';
 import {
   checkClientUrl, checkNodeList, mustListed, parseNodeList, splitAddress,

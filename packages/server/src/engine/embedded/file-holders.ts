@@ -3,7 +3,7 @@
  * members of its group. So the map of the partitions places files, too, and Paxos knows nothing of
  * them.
  */
-import type { Row, SpaceId } from '@oxbow/sdk/protocol';
+import type { Row, SpaceId } from '@oxbow/sdk/internal';
 import { allDone } from '../../clients/all-done.js';
 import type { NodeLinks } from '../../cluster/node-links.js';
 import type { CopyingEngine, Holders } from '../../files/copies/surroundings.js';

@@ -1,5 +1,4 @@
-import { execute, Tables } from '@oxbow/sdk/model';
-import type { ReplicaId } from '@oxbow/sdk/protocol';
+import { execute, Tables, type ReplicaId } from '@oxbow/sdk/internal';
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { NodeLabels } from '../../cluster/node-labels.js';
 import type { Order, OrderResult } from '../../cluster/outputs.js';

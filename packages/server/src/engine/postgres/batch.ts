@@ -2,7 +2,7 @@
 import {
   appliedEntry, invariant, storedEntry,
   type AppliedEntry, type CommitEntry, type LedgerLine, type SpaceId,
-} from '@oxbow/sdk/protocol';
+} from '@oxbow/sdk/internal';
 import { ANY_USER, deletionBy, erasureEntry, type Erasure } from '../../space/store/erasure.js';
 import { SERVER_REPLICA } from '../../space/running/migrate.js';
 import type { SpaceEntries } from '../../space/store/state-store.js';

@@ -2,8 +2,7 @@
  * Repeats calls of the database until they succeed, with growing pauses. It also has the timers of
  * their callers, so that one `stop` ends everything that a term has begun.
  */
-import { backoffMs } from '@oxbow/sdk/internal';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { backoffMs, OxbowError } from '@oxbow/sdk/internal';
 import type { HostClock } from '../../drivers/process/host-clock.js';
 import type { Done } from './database.js';
 

@@ -6,7 +6,7 @@
  * But the node may have lost the space, or the database its last commits, without the node knowing.
  * So each read ends with a batch, which succeeds only if neither has happened.
  */
-import { decodeRows, type SpaceId } from '@oxbow/sdk/protocol';
+import { decodeRows, type SpaceId } from '@oxbow/sdk/internal';
 import { keptFactorOf } from '../../space/store/recent-log.js';
 import {
   SpaceTooLarge, type GroupStore, type PastAsk, type PastFound, type SpaceEntries, type StoredSpace,

@@ -9,7 +9,7 @@
  *
  * Any statement may still take effect long after it was reported as failed.
  */
-import type { KeyText, OxbowError, ReplicaId, SpaceId } from '@oxbow/sdk/protocol';
+import type { KeyText, OxbowError, ReplicaId, SpaceId } from '@oxbow/sdk/internal';
 import type { Deletion, Erased } from '../../space/store/erasure.js';
 import type { NamesAsk, NamesFound } from '../../space/store/state-store.js';
 

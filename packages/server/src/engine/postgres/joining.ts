@@ -3,7 +3,7 @@
  * was written. A failover may have lost commits whose writer has died, too. Then nobody but the
  * lineage can tell.
  */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { datedHistory, undoingBefore, withRecovery, type RecoveryMode } from '../../space/ledger/history-ids.js';
 import { pauseMs, type Calls } from './calls.js';
 import type { Database, Lineage, Member, Meta, Settings } from './database.js';

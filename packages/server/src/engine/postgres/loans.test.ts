@@ -1,5 +1,5 @@
 import { afterEach, expect, it } from 'vitest';
-import { encodeEntry } from '@oxbow/sdk/protocol';
+import { encodeEntry } from '@oxbow/sdk/internal';
 import { spaceOf } from '../../group/testing/test-server.js';
 import type { TransactionMessage } from '../../transactions/message.js';
 import type { Batch } from './database.js';

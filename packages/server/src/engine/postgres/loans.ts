@@ -5,7 +5,7 @@
  *
  * A term that ends leaves its fences to `closeLent`, which runs before its partitions are free.
  */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import type { Fences } from '../engine.js';
 import type { Calls } from './calls.js';
 import type { DatabaseTime } from './database-time.js';

@@ -3,7 +3,7 @@
  * such a lock would stop them all. A locked space is not opened until its rows are free, and its
  * updates wait on the devices.
  */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import type { Logger } from '../../drivers/process/log.js';
 import type { Calls } from './calls.js';
 import type { Database, RowRecord } from './database.js';

@@ -2,7 +2,7 @@
  * One run of a node under one fence: a group with the spaces of all partitions that the term owns.
  * When the fence is gone, nothing of the term is used again.
  */
-import type { OxbowError, SpaceId } from '@oxbow/sdk/protocol';
+import type { OxbowError, SpaceId } from '@oxbow/sdk/internal';
 import { matcherOf } from '../../cluster/placement/partition-map.js';
 import { hashOf, partitionOf, shareWhere } from '../../cluster/placement/space-hash.js';
 import type { HostClock } from '../../drivers/process/host-clock.js';

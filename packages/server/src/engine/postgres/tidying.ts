@@ -2,7 +2,7 @@
  * Deletes what batches leave behind: old commits, the keys of deleted rows, and the past that has
  * expired. Doing that in the batch would double its writes. One statement runs at a time.
  */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import type { Calls } from './calls.js';
 import type { DatabaseTime } from './database-time.js';
 import type { Batch, Database, Kept } from './database.js';

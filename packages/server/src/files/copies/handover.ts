@@ -6,7 +6,7 @@
  * member counts, and a node that gives such an answer begins its own handover of that file anew.
  * Then each deletion relies on copies whose own deletion was decided later.
  */
-import type { Piece } from '@oxbow/sdk/protocol';
+import type { Piece } from '@oxbow/sdk/internal';
 import { allDone } from '../../clients/all-done.js';
 import { folderKey, type Folder } from '../chunk-store.js';
 import type { PlacedFile } from '../file-copies.js';

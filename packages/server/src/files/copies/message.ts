@@ -10,8 +10,7 @@
  * | `check` | the same, with only those of the named pieces whose hashes are right |
  * | `status` | `status` |
  */
-import { fieldsIn, isCount, parseJson } from '@oxbow/sdk/internal';
-import { isFileId, isSpaceId, type Piece } from '@oxbow/sdk/protocol';
+import { fieldsIn, isCount, isFileId, isSpaceId, parseJson, type Piece } from '@oxbow/sdk/internal';
 import { isPlace } from '../chunk-store.js';
 import type { PlacedFile } from '../file-copies.js';
 

@@ -4,7 +4,7 @@
  */
 import {
   chunkCount, hashOfChunk, hashOfList, OxbowError, type FileId, type Piece, type SpaceId,
-} from '@oxbow/sdk/protocol';
+} from '@oxbow/sdk/internal';
 import { folderKey, type Done, type Folder, type Found } from '../chunk-store.js';
 import type { PlacedFile } from '../file-copies.js';
 import { inTurn } from '../in-turn.js';

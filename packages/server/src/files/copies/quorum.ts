@@ -3,7 +3,7 @@
  * prove themselves by their hashes. So a write needs a majority, but a read needs only one node,
  * and no leader has to order anything.
  */
-import { OxbowError, type Piece } from '@oxbow/sdk/protocol';
+import { OxbowError, type Piece } from '@oxbow/sdk/internal';
 import type { Done, Found } from '../chunk-store.js';
 import type { PlacedFile } from '../file-copies.js';
 import { inTurn } from '../in-turn.js';

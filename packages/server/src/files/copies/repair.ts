@@ -6,8 +6,10 @@
  * `coming`, and devices that have the file upload it again. If a file is whole but `coming`, it
  * becomes `stored`: an operator has put a folder back, or the uploader left after its last chunk.
  */
-import { FILE_TABLE, fileKey, fileOfRow, type FileRow } from '@oxbow/sdk/model';
-import { hashOfChunk, hashOfList, type OxbowError, type Piece } from '@oxbow/sdk/protocol';
+import {
+  FILE_TABLE, fileKey, fileOfRow, hashOfChunk, hashOfList, type FileRow, type OxbowError,
+  type Piece,
+} from '@oxbow/sdk/internal';
 import { allDone } from '../../clients/all-done.js';
 import { folderKey, type Found } from '../chunk-store.js';
 import type { PlacedFile } from '../file-copies.js';

@@ -1,8 +1,9 @@
 /** Real replicators on stores in memory, in virtual time. The test plays the leader and the map. */
 import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
-import { FILE_TABLE, fileKey, type FileRow } from '@oxbow/sdk/model';
-import { hashOfChunk, type CommitEntry, type SpaceId } from '@oxbow/sdk/protocol';
+import {
+  FILE_TABLE, fileKey, hashOfChunk, type CommitEntry, type FileRow, type SpaceId,
+} from '@oxbow/sdk/internal';
 import { diagnoseFiles } from '../../admin/files-doctor.js';
 import { cutFile, type CutFile } from '../../drivers/testing/file-client.js';
 import { folderKey } from '../chunk-store.js';

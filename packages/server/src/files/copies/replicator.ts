@@ -9,8 +9,9 @@
  *
  * This file joins the parts, and answers the questions of other nodes.
  */
-import { FILE_TABLE, fileKey, fileOfRow } from '@oxbow/sdk/model';
-import type { OxbowError, Piece, SpaceId } from '@oxbow/sdk/protocol';
+import {
+  FILE_TABLE, fileKey, fileOfRow, type OxbowError, type Piece, type SpaceId,
+} from '@oxbow/sdk/internal';
 import { allDone } from '../../clients/all-done.js';
 import type { OrderResult } from '../../cluster/order.js';
 import type { SpaceEntries } from '../../space/store/state-store.js';

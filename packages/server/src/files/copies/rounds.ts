@@ -12,8 +12,9 @@
  * Rows come from the node's own state, so a round wakes no group and opens no space. That state may
  * be behind or damaged, so only the leader's word deletes a folder.
  */
-import { FILE_TABLE, fileOfRow, type FileRow } from '@oxbow/sdk/model';
-import type { FileId, SpaceId } from '@oxbow/sdk/protocol';
+import {
+  FILE_TABLE, fileOfRow, type FileId, type FileRow, type SpaceId,
+} from '@oxbow/sdk/internal';
 import { inTurn } from '../in-turn.js';
 import type { Handover } from './handover.js';
 import type { OwnCopies } from './own-copies.js';

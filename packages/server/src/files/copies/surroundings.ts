@@ -1,5 +1,5 @@
 /** What the copies of files need of their node and its engine, and what the engine tells them. */
-import type { Row, SpaceId } from '@oxbow/sdk/protocol';
+import type { Row, SpaceId } from '@oxbow/sdk/internal';
 import type { OrderResult } from '../../cluster/order.js';
 import type { TableAsk } from '../../space/store/state-store.js';
 import type { FileParts } from '../file-parts.js';

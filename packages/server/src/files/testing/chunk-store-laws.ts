@@ -1,6 +1,6 @@
 /** What every `ChunkStore` must do. Each test gets an empty store. */
 import { expect, test } from 'vitest';
-import type { Piece, SpaceId } from '@oxbow/sdk/protocol';
+import type { Piece, SpaceId } from '@oxbow/sdk/internal';
 import { bytesFrom, randomFor } from '../../../../../test/chance.js';
 import { called, changed } from '../../backup/file-copying.js';
 import type { ChunkStore, Folder } from '../chunk-store.js';

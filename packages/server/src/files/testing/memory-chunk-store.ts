@@ -1,5 +1,5 @@
 /** A store of chunks in memory. It does each call when `later` runs it. */
-import { OxbowError, type Piece, type SpaceId } from '@oxbow/sdk/protocol';
+import { OxbowError, type Piece, type SpaceId } from '@oxbow/sdk/internal';
 import {
   folderKey, pieceOfName, spaceKey, spaceOfKey,
 } from '../chunk-store.js';

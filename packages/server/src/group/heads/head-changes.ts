@@ -15,7 +15,7 @@
  *
  * The lists of devices (listed-heads.ts) hear of the same commits, and end with the journal.
  */
-import type { SpaceAndCsn, SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceAndCsn, SpaceId } from '@oxbow/sdk/internal';
 import { isMap } from '../../clients/rights.js';
 import { onlyName } from '../../clients/listing.js';
 import { WHOLE_RING, type Share } from '../../cluster/placement/space-hash.js';

@@ -8,7 +8,7 @@
  * 3. Nothing is told about an unsettled name, and a mark waits for it.
  * 4. A space that the user may not read looks like one without commits.
  */
-import { HEADS_PER_ANSWER_MAX, type SpaceAndCsn, type SpaceId } from '@oxbow/sdk/protocol';
+import { HEADS_PER_ANSWER_MAX, type SpaceAndCsn, type SpaceId } from '@oxbow/sdk/internal';
 import { onlyName } from '../../clients/listing.js';
 import { isMap } from '../../clients/rights.js';
 import { ACCESS_FAILED } from '../../space/running/access-rule.js';

@@ -2,7 +2,7 @@
  * Limits that the groups of a node share. A node of a partitioned cluster has several groups,
  * and any other node has one. Memory and the users' quotas belong to the node as a whole.
  */
-import { presenceLimits } from '@oxbow/sdk/protocol';
+import { presenceLimits } from '@oxbow/sdk/internal';
 import type { NodeLimits } from '../../clients/limits.js';
 import { UserQuotas } from '../../clients/user-quotas.js';
 import { SharedPages } from '../../space/shared-pages.js';

@@ -1,6 +1,5 @@
 /** How a served client uses client-calls.ts, which a server in a page does not load. */
-import type { CallFrame } from '@oxbow/sdk/internal';
-import type { Reception, SpaceId, Update } from '@oxbow/sdk/protocol';
+import type { CallFrame, Reception, SpaceId, Update } from '@oxbow/sdk/internal';
 import type { SpaceActor } from '../../space/actor.js';
 import type { Author } from '../../space/ledger/author.js';
 

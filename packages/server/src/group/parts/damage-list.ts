@@ -2,7 +2,7 @@
  * The damage that a node has found in its stored data, for `oxbow cluster doctor` and the metrics.
  * A line in the log is not enough: nobody may read it before the next backup is needed.
  */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 
 /** What a release of the app can do to a space, with the cure. */
 export const RELEASE_PROBLEMS = {

@@ -2,7 +2,7 @@
  * Logs the updates that were rejected because of a mistake in the app, so that a bad release is
  * seen. Thousands of devices may make the same mistake, so the number of lines is bounded.
  */
-import type { CommitEntry, SpaceId } from '@oxbow/sdk/protocol';
+import type { CommitEntry, SpaceId } from '@oxbow/sdk/internal';
 
 const MISTAKES: ReadonlySet<string> = new Set([
   'mutation-failed', 'mutation-unknown', 'mutation-outdated', 'args-invalid', 'limit-exceeded',

@@ -3,7 +3,7 @@
  * host/loop/group-host.ts carries out each request, and passes the result back as a later input. So
  * a test can simulate a server with its disk and its clients, and repeat a run exactly.
  */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import type { ConnectionOutputs, Counter } from '../../clients/outputs.js';
 import type { NamesAsk, NamesFound, PastAsk, SpaceEntries } from '../../space/store/state-store.js';
 import type { TransactionMessage } from '../../transactions/message.js';

@@ -2,8 +2,9 @@
  * What the groups of a node share during a recovery: its waiting period, the hold on new work, and
  * the counts. When the period ends, the hold drains: the lost commits that have waited go first.
  */
-import { wasCommitted, type RecoveryInfo } from '@oxbow/sdk/internal';
-import type { CommitEntry, FormerPlace } from '@oxbow/sdk/protocol';
+import {
+  wasCommitted, type CommitEntry, type FormerPlace, type RecoveryInfo,
+} from '@oxbow/sdk/internal';
 import { TOO_LATE } from '../../space/decision.js';
 import { begunMs, holdsNewWork } from '../../space/ledger/history-ids.js';
 import { remarkIn } from '../../space/review.js';

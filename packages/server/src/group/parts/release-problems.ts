@@ -2,7 +2,7 @@
  * Tells the operator that work is stuck or rejected because of a release of the app. The server
  * itself is healthy then, so nothing else would show in the log, in `doctor` or in the metrics.
  */
-import type { CommitEntry, SpaceId } from '@oxbow/sdk/protocol';
+import type { CommitEntry, SpaceId } from '@oxbow/sdk/internal';
 import type { SpaceActor } from '../../space/actor.js';
 import type { LeftToSchema } from '../../space/running/left-to-schema.js';
 import { hadMigratedRows } from '../../space/running/old-pages.js';

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import {
   decodeCertificate, encodePeerMessage, encodeUpdate, encodeVouched, limits, signableCertificate,
-  signableCommit, signableConsent, signableKey, signableUpdate,
-} from '@oxbow/sdk/protocol';
-import type { CertificateMessage, CommitEntry, PeerMessage, SignedUpdate, Update } from '@oxbow/sdk/protocol';
+  signableCommit, signableConsent, signableKey, signableUpdate, type CertificateMessage,
+  type CommitEntry, type PeerMessage, type SignedUpdate, type Update,
+} from '@oxbow/sdk/internal';
 import { isSigned, type SigningKey } from '../../drivers/peers/ed25519.js';
 import { MAP_SPACE } from '../../cluster/placement/map-space.js';
 import type { Certifier } from '../../clients/certifier.js';

@@ -7,18 +7,15 @@
  * Peers know each other's ids before the server does. So a client must prove that it owns an id
  * that was made from a key. Otherwise it could write under the id of another member.
  */
-import type { AppDefinition } from '@oxbow/sdk/model';
 import {
   decodeCertificate, decodeUpdate, encodeCertificate, encodeEntry, encodeMessage, encodePeerMessage,
-  isOfKey, isRevokedBy, isTabOf, isSignedUpdate, limits, OxbowError, profileOf, proofOf,
-  signableCertificate, signableCommit, signableKey, signableUpdate, SignalBudget,
-} from '@oxbow/sdk/protocol';
-import { signablePattern, type CertifiedPatterns } from '@oxbow/sdk/internal';
-import type {
-  Certificate, CertificateMessage, Certify, CommitEntry, FixedAddress, Message, PeerMessage,
-  ReplicaId, RevocationsMessage, Signal, Signatures, Signed, SignedUpdate, SignedUpdates, SpaceId,
-  Update, Updates,
-} from '@oxbow/sdk/protocol';
+  isOfKey, isRevokedBy, isSignedUpdate, isTabOf, limits, OxbowError, profileOf, proofOf,
+  signableCertificate, signableCommit, signableKey, signablePattern, signableUpdate, SignalBudget,
+  type AppDefinition, type Certificate, type CertificateMessage, type CertifiedPatterns,
+  type Certify, type CommitEntry, type FixedAddress, type Message, type PeerMessage, type ReplicaId,
+  type RevocationsMessage, type Signal, type Signatures, type Signed, type SignedUpdate,
+  type SignedUpdates, type SpaceId, type Update, type Updates,
+} from '@oxbow/sdk/internal';
 import type { Introductions, Present } from './introductions.js';
 import type { Author } from '../../space/ledger/author.js';
 import { standInFor } from '../../space/ledger/unproved-ids.js';

@@ -6,8 +6,9 @@
  * A replica can have a fixed address, where others reach it without an introduction. They must know
  * it before the server is lost, so they are told at once.
  */
-import { limits } from '@oxbow/sdk/protocol';
-import type { FixedAddress, PeerMessage, ReplicaId, Signal, SpaceId } from '@oxbow/sdk/protocol';
+import {
+  limits, type FixedAddress, type PeerMessage, type ReplicaId, type Signal, type SpaceId,
+} from '@oxbow/sdk/internal';
 
 /** The connection of a replica that wants to be introduced. */
 export interface Present {

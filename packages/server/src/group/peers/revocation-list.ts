@@ -3,8 +3,7 @@
  * The operator can change both at any time, and many links ask for the message in one tick. So it
  * is looked up once per turn, and signed once per change.
  */
-import { signableRevocations } from '@oxbow/sdk/protocol';
-import type { RevocationsMessage } from '@oxbow/sdk/protocol';
+import { signableRevocations, type RevocationsMessage } from '@oxbow/sdk/internal';
 import type { Certifier } from '../../clients/certifier.js';
 
 export class RevocationList {

@@ -2,8 +2,7 @@
  * Chooses the entries of a token that are certified in advance, for the spaces that a device first
  * opens during an outage. An entry with `ask` cannot be among them, because rows decide about it.
  */
-import { limits } from '@oxbow/sdk/protocol';
-import type { CertifiedPattern } from '@oxbow/sdk/internal';
+import { limits, type CertifiedPattern } from '@oxbow/sdk/internal';
 import type { Claims } from '../../clients/outputs.js';
 
 type Entry = Omit<CertifiedPattern, 'signature'>;

@@ -3,10 +3,10 @@
  * window with commits. While it is full, no query runs, so a slow link gets only the newest result.
  */
 import {
-  decodeQuery, decodeQueryValue, decodeUnquery, encodeAnswer, QUERIES_PER_LINK_MAX,
-  TOO_MANY_QUERIES, type QueryAnswer, type QueryRefusal,
+  decodeQuery, decodeQueryValue, decodeUnquery, encodeAnswer, limits as protocolLimits,
+  QUERIES_PER_LINK_MAX, TOO_MANY_QUERIES, type LinkFlow, type QueryAnswer, type QueryRefusal,
+  type SpaceId,
 } from '@oxbow/sdk/internal';
-import { limits as protocolLimits, type LinkFlow, type SpaceId } from '@oxbow/sdk/protocol';
 import type { ClientConnection } from '../../clients/connection.js';
 import type { Claims } from '../../clients/outputs.js';
 import type { GroupQueries } from './group-queries.js';

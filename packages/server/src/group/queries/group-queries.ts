@@ -3,7 +3,7 @@
  * (served-query.ts). A query whose space is in memory begins at once. The others take turns, a few
  * at a time, so that a search in a thousand spaces holds only a few of them.
  */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import type { Tenant } from '../../clients/fair-memory.js';
 import { minVersionOfRows } from '../../space/running/migrate.js';
 import type { Barriers } from '../reads/barriers.js';

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
-import { defineApp, keyText, observe, table, Tables, words, type ReadTx } from '@oxbow/sdk/model';
-import type { Effect } from '@oxbow/sdk/protocol';
+import {
+  defineApp, keyText, observe, table, Tables, words, type Effect, type ReadTx,
+} from '@oxbow/sdk/internal';
 import { spaceOf } from '../testing/test-server.js';
 import { ReadSets } from './read-sets.js';
 

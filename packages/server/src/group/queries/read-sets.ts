@@ -5,9 +5,10 @@
  * A commit only notes its rows. They are compared at the end of the turn, after the commits were
  * sent, and each row's places in an index are computed once for all queries.
  */
-import { ALL, isInRange, placesOf, PRIMARY } from '@oxbow/sdk/model';
-import type { RangeRead, Reader, ReadSet, Shapes } from '@oxbow/sdk/model';
-import type { Effect, KeyText, Row, SpaceId } from '@oxbow/sdk/protocol';
+import {
+  ALL, isInRange, placesOf, PRIMARY, type Effect, type KeyText, type RangeRead, type Reader,
+  type ReadSet, type Row, type Shapes, type SpaceId,
+} from '@oxbow/sdk/internal';
 
 export interface Reading {
   readonly space: SpaceId;

@@ -2,9 +2,8 @@
 import { describe, expect, it } from 'vitest';
 import {
   decodeAnswer, decodeQueryValue, encodeQuery, encodeUnquery, encodeValue, kindOf,
-  QUERIES_PER_LINK_MAX, type QueryQuestion,
+  QUERIES_PER_LINK_MAX, unchecked, type QueryQuestion, type ReadTx,
 } from '@oxbow/sdk/internal';
-import { unchecked, type ReadTx } from '@oxbow/sdk/model';
 import { query } from '@oxbow/sdk/queries';
 import type { NodeLimits } from '../../clients/limits.js';
 import { membersApp } from '../testing/members-app.js';

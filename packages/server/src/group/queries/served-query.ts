@@ -15,11 +15,9 @@
  * A query about the past is carried out like the task of a report instead.
  */
 import {
-  decodeQueryValue, type EncodedValue, type QueryAnswer, type QueryQuestion, type QueryRefusal,
+  answerQuery, decodeQueryValue, OxbowError, queryForbidden, queryNames, queryOf, type EncodedValue,
+  type Observed, type QueryAnswer, type QueryQuestion, type QueryRefusal, type Reader, type SpaceId,
 } from '@oxbow/sdk/internal';
-import type { Observed, Reader } from '@oxbow/sdk/model';
-import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
-import { answerQuery, queryForbidden, queryNames, queryOf } from '@oxbow/sdk/several-spaces';
 import type { Claims } from '../../clients/outputs.js';
 import { wasTaken } from '../../clients/rights.js';
 import { SPACE_MOVED } from '../../clients/refused.js';

@@ -8,7 +8,7 @@
  * log. A client cannot share a question that was asked earlier, because the answer may be too old
  * for it. Ongaro, "Consensus: Bridging Theory and Practice", 2014, §6.4.
  */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import type { GroupOutputs } from '../parts/outputs.js';
 import type { Guest } from '../spaces/space-directory.js';
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import type { PastAsk } from '../../space/store/state-store.js';
 import type { BarrierAsk } from './barriers.js';
 import { PastReads, type ClientPastAsk, type PastReader } from './past-reads.js';

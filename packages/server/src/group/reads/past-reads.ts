@@ -13,7 +13,7 @@
  * Then this moment is settled for the space. Later questions about it, such as those for the next
  * rows, go to the database at once.
  */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import { effectFor } from '../../space/ledger/private-details.js';
 import type { PastAsk, PastFound } from '../../space/store/state-store.js';
 import { isDate } from '../../time/timestamps.js';

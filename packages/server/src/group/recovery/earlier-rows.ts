@@ -5,9 +5,9 @@
  *
  * These rows are only in memory. Without them the order ends differently, and its author is told.
  */
-import { isShownTable } from '@oxbow/sdk/internal';
-import type { Reader } from '@oxbow/sdk/model';
-import { encodeEffects, type Effect, type SpaceId } from '@oxbow/sdk/protocol';
+import {
+  encodeEffects, isShownTable, type Effect, type Reader, type SpaceId,
+} from '@oxbow/sdk/internal';
 import { RECOVERED_TABLE } from '../../space/ledger/recovered.js';
 
 /** For all groups of a node, and for one space, whose rows may have to fit into a message. */

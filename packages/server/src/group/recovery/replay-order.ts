@@ -5,12 +5,11 @@
  *
  * turn-rules.ts decides. This file collects the facts, keeps the line, and carries the answers.
  */
-import { isCoordination, wasCommitted, wasCommittedIn, type RecoveryInfo } from '@oxbow/sdk/internal';
-import type { Reader } from '@oxbow/sdk/model';
-import { decodeEffects, encodeEffects, invariant, isSpaceId } from '@oxbow/sdk/protocol';
-import type {
-  CommitEntry, Effect, FormerPlace, Parts, SpaceId, Update, UpdateId,
-} from '@oxbow/sdk/protocol';
+import {
+  decodeEffects, encodeEffects, invariant, isCoordination, isSpaceId, wasCommitted, wasCommittedIn,
+  type CommitEntry, type Effect, type FormerPlace, type Parts, type Reader, type RecoveryInfo,
+  type SpaceId, type Update, type UpdateId,
+} from '@oxbow/sdk/internal';
 import { isMap } from '../../clients/rights.js';
 import type { Intake, SpaceActor } from '../../space/actor.js';
 import type { Author, Replay } from '../../space/ledger/author.js';

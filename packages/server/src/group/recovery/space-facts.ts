@@ -1,7 +1,8 @@
 /** Reads from a space what `decideTurn` needs to know about it. */
-import { isCoordination, JOBS_LOCK, wasCommitted } from '@oxbow/sdk/internal';
-import { ALL, PRIMARY, type AppDefinition } from '@oxbow/sdk/model';
-import type { FormerPlace, SpaceId } from '@oxbow/sdk/protocol';
+import {
+  ALL, isCoordination, JOBS_LOCK, PRIMARY, wasCommitted, type AppDefinition, type FormerPlace,
+  type SpaceId,
+} from '@oxbow/sdk/internal';
 import type { SpaceActor } from '../../space/actor.js';
 import type { Author } from '../../space/ledger/author.js';
 import { Inquiry, type AccessRule } from '../../space/running/access-rule.js';

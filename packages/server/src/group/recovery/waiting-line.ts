@@ -2,7 +2,7 @@
  * Which devices wait with a lost update, and for which old place. The updates stay on the devices,
  * which ask again every few seconds. So a new leader soon knows the same, and nothing is stored.
  */
-import type { Effect, FormerPlace, SpaceId, Update } from '@oxbow/sdk/protocol';
+import type { Effect, FormerPlace, SpaceId, Update } from '@oxbow/sdk/internal';
 import type { Author } from '../../space/ledger/author.js';
 import type { TurnQuestion } from '../../transactions/message.js';
 

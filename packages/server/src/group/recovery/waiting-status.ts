@@ -1,5 +1,5 @@
 /** Sums up for an operator how many updates wait in a group, and for whose work. */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import type { AwaitedWork, RecoveryStatus } from '../parts/recovery-period.js';
 import type { Waiter } from './waiting-line.js';
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { SpaceId, Update } from '@oxbow/sdk/protocol';
+import type { SpaceId, Update } from '@oxbow/sdk/internal';
 import type { Claims } from '../../clients/outputs.js';
 import { membersApp, type Member } from '../testing/members-app.js';
 import { TestGroups } from '../testing/test-groups.js';

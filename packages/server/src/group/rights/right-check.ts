@@ -3,7 +3,7 @@
  * watches that open spaces use, and ends them after their first answers. So a list shows exactly
  * the spaces that could be opened.
  */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import { ACCESS_FAILED } from '../../space/running/access-rule.js';
 import { includesRead } from '../../space/running/right.js';
 import { RightWatch, type RightWatches } from './right-watches.js';

@@ -14,8 +14,7 @@
  * 4. A deposed leader may lack an invitation, and `access-ended` makes a device delete its rows. So
  *    the first answer refuses only after the log has confirmed this leader.
  */
-import type { ReadSet } from '@oxbow/sdk/model';
-import type { CommitEntry, Effect, SpaceId } from '@oxbow/sdk/protocol';
+import type { CommitEntry, Effect, ReadSet, SpaceId } from '@oxbow/sdk/internal';
 import { ACCESS_FAILED } from '../../space/running/access-rule.js';
 import type { AccessRule, RuleFailure } from '../../space/running/access-rule.js';
 import type { SpaceActor } from '../../space/actor.js';

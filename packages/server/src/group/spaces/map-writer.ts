@@ -3,7 +3,7 @@
  * The map is a space of group 0, so its leader does this. The writer uses the map like a client: it
  * opens the space, calls a mutation, and leaves.
  */
-import type { ReplicaId, Update } from '@oxbow/sdk/protocol';
+import type { ReplicaId, Update } from '@oxbow/sdk/internal';
 import type { SpaceActor } from '../../space/actor.js';
 import type { Author } from '../../space/ledger/author.js';
 import type { Guest } from './space-directory.js';

@@ -4,9 +4,9 @@
  * one in a single turn would stall all other customers, so it goes on in slices, and its clients
  * wait until the last one.
  */
-import { failedRowsOf, failedVersion } from '@oxbow/sdk/internal';
-import { keyValue } from '@oxbow/sdk/model';
-import type { KeyText, OxbowError, SpaceId } from '@oxbow/sdk/protocol';
+import {
+  failedRowsOf, failedVersion, keyValue, type KeyText, type OxbowError, type SpaceId,
+} from '@oxbow/sdk/internal';
 import type { Executed, SpaceActor } from '../../space/actor.js';
 import type { AppCode } from '../../space/running/app-code.js';
 import { isBehind } from '../../space/running/migrate.js';

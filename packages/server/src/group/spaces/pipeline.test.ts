@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { decodeBatch, encodeEntry } from '@oxbow/sdk/protocol';
-import type { CommitEntry, SpaceId } from '@oxbow/sdk/protocol';
+import { decodeBatch, encodeEntry, type CommitEntry, type SpaceId } from '@oxbow/sdk/internal';
 import { hasParts } from '../../log/log-format.js';
 import type { SpaceEntries } from '../../space/store/state-store.js';
 import { checkSocketLimits, nodeLimits, resolveNodeLimits, socketLimits } from '../../clients/limits.js';

@@ -8,9 +8,10 @@
  * for the slots in flight, and then share one (as in Nagle's algorithm). Chosen slots are passed to
  * the database. When they are on its disk, the log may delete them.
  */
-import type { AppDefinition } from '@oxbow/sdk/model';
-import { encodeBatch, invariant, limits as protocolLimits } from '@oxbow/sdk/protocol';
-import type { CommitEntry, SpaceId } from '@oxbow/sdk/protocol';
+import {
+  encodeBatch, invariant, limits as protocolLimits, type AppDefinition, type CommitEntry,
+  type SpaceId,
+} from '@oxbow/sdk/internal';
 import { PARTS_MARK } from '../../log/log-format.js';
 import { encodeErasure, type Erasure } from '../../space/store/erasure.js';
 import { batchOfErasure, readPayload } from '../../space/store/slot-payload.js';

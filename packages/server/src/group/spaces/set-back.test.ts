@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { LastCommits } from '@oxbow/sdk/protocol';
+import type { LastCommits } from '@oxbow/sdk/internal';
 import { firstHistory, mayReplace } from '../../space/ledger/history-ids.js';
 import { membersApp } from '../testing/members-app.js';
 import { spaceOf, TestServer } from '../testing/test-server.js';

@@ -7,8 +7,9 @@
  * - Once the server has trimmed that commit, the ledger decides, which is kept for ever. The author
  *   of a lost commit is refused here, so its line can never catch up.
  */
-import { byReplica, isDroppedHistory, isForeign, realHistory } from '@oxbow/sdk/protocol';
-import type { Open, ReplicaId } from '@oxbow/sdk/protocol';
+import {
+  byReplica, isDroppedHistory, isForeign, realHistory, type Open, type ReplicaId,
+} from '@oxbow/sdk/internal';
 import type { SpaceActor } from '../../space/actor.js';
 import { mayReplace } from '../../space/ledger/history-ids.js';
 import { importMarkOf } from '../../space/import-mark.js';

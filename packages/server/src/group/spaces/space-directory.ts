@@ -8,8 +8,7 @@
  * only after it is read. So only a small part of a space is read at first. If the space is larger
  * than that, memory is freed before the rest is read, or the space is refused.
  */
-import { invariant, OxbowError } from '@oxbow/sdk/protocol';
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import { invariant, OxbowError, type SpaceId } from '@oxbow/sdk/internal';
 import { MAP_SPACE } from '../../cluster/placement/map-space.js';
 import { AppCode } from '../../space/running/app-code.js';
 import { SpaceActor } from '../../space/actor.js';

@@ -1,5 +1,5 @@
 /** One figure of each open space, such as its memory, with their sum and the largest of them. */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 
 export class SpaceFigures {
   readonly #figures = new Map<SpaceId, number>();

@@ -2,7 +2,7 @@
  * Opens spaces that another group needs for an update. The space stays in memory for a while
  * afterwards, like any space that a client has left.
  */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import type { SpaceActor } from '../../space/actor.js';
 import type { Guest, SpaceDirectory } from './space-directory.js';
 

@@ -1,9 +1,8 @@
 /** Takes the tasks of reports from one connection, and sends their answers. */
 import {
-  decodeTaskArgs, encodeMessage, OxbowError, readReportTask, TASKS_PER_LINK_MAX, type Barrier,
-  type ReportTask,
-} from '@oxbow/sdk/protocol';
-import { mapSpace, reportOf } from '@oxbow/sdk/several-spaces';
+  decodeTaskArgs, encodeMessage, mapSpace, OxbowError, readReportTask, reportOf, TASKS_PER_LINK_MAX,
+  type Barrier, type ReportTask,
+} from '@oxbow/sdk/internal';
 import type { ClientConnection } from '../../clients/connection.js';
 import type { Claims } from '../../clients/outputs.js';
 import type { GroupOutputs } from '../parts/outputs.js';

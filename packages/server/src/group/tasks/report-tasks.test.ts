@@ -1,7 +1,10 @@
-/** Tasks as a client may send them, whatever the heads said. test/features/reports has whole reports. */
+/**
+ * Tasks as a client may send them, whatever the heads said. test/features/reports has whole
+ * reports.
+ */
 import { describe, expect, it } from 'vitest';
 import { report } from '@oxbow/sdk/backend';
-import { TASKS_PER_LINK_MAX } from '@oxbow/sdk/protocol';
+import { TASKS_PER_LINK_MAX } from '@oxbow/sdk/internal';
 import { membersApp } from '../testing/members-app.js';
 import { spaceOf, TestServer, type TestClient } from '../testing/test-server.js';
 

@@ -12,12 +12,10 @@
  *
  * The leader keeps nothing of a task after its answer. If it fails, the client asks the next one.
  */
-import { isAboutForm } from '@oxbow/sdk/internal';
-import { formRowOf, type Reader } from '@oxbow/sdk/model';
 import {
-  limits as protocolLimits, OxbowError, type PageRow, type SpaceId, type TaskResult,
-} from '@oxbow/sdk/protocol';
-import { inPresentForm } from '@oxbow/sdk/several-spaces';
+  formRowOf, inPresentForm, isAboutForm, limits as protocolLimits, OxbowError, type PageRow,
+  type Reader, type SpaceId, type TaskResult,
+} from '@oxbow/sdk/internal';
 import type { NodeLimits } from '../../clients/limits.js';
 import type { Claims } from '../../clients/outputs.js';
 import { ACCESS_FAILED } from '../../space/running/access-rule.js';

@@ -3,12 +3,10 @@
  * the difference with ordinary commits. So devices keep their waiting updates, the past stays, and
  * a second rewind takes the first one back.
  */
-import { failedRowsOf, isAboutForm } from '@oxbow/sdk/internal';
 import {
-  ALL, formRowOf, keyValue, modelLimits, PRIMARY, sameValue, type Reader, type Tables,
-} from '@oxbow/sdk/model';
-import { encodeRow, OxbowError, type Effect } from '@oxbow/sdk/protocol';
-import { withoutDroppedSteps } from '@oxbow/sdk/several-spaces';
+  ALL, encodeRow, failedRowsOf, formRowOf, isAboutForm, keyValue, modelLimits, OxbowError, PRIMARY,
+  sameValue, withoutDroppedSteps, type Effect, type Reader, type Tables,
+} from '@oxbow/sdk/internal';
 import { isMap } from '../../clients/rights.js';
 import type { SpaceActor } from '../../space/actor.js';
 import { tablesWithoutIndexes } from '../../space/running/indexed-rows.js';

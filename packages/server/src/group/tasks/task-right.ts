@@ -2,7 +2,7 @@
  * The right with which a report or a query reads a space that its client has not opened. If the
  * app's `access` may give it, it is watched until the task ends (right-watches.ts).
  */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import type { Claims } from '../../clients/outputs.js';
 import { asks, isMap, rightTo } from '../../clients/rights.js';
 import { includesRead, type Right } from '../../space/running/right.js';

@@ -3,8 +3,7 @@
  * which server is the leader, which of this server's entries are committed, and which entries other
  * leaders write.
  */
-import { encodeBatch } from '@oxbow/sdk/protocol';
-import type { CommitEntry, SpaceId } from '@oxbow/sdk/protocol';
+import { encodeBatch, type CommitEntry, type SpaceId } from '@oxbow/sdk/internal';
 import type { Member } from '../../paxos/data/configuration.js';
 import { replicaOf, TestServer } from './test-server.js';
 

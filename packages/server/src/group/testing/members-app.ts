@@ -1,5 +1,5 @@
 /** An app whose rights come from rows: `{a}` has the members, and `{a}/…` the notes of a site. */
-import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/model';
+import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/internal';
 
 export interface Member {
   readonly id: string;

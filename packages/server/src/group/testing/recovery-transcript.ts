@@ -6,9 +6,10 @@
  * after commas say more about it. While time passes, waiting devices ask again every two seconds.
  */
 import { coordination } from '@oxbow/sdk/backend';
-import { hashOfRows } from '@oxbow/sdk/internal';
-import { defineApp, keyText, mutation, table, unchecked } from '@oxbow/sdk/model';
-import { invariant, type FormerPlace, type Update } from '@oxbow/sdk/protocol';
+import {
+  defineApp, hashOfRows, invariant, keyText, mutation, table, unchecked, type FormerPlace,
+  type Update,
+} from '@oxbow/sdk/internal';
 import { nodeLimits } from '../../clients/limits.js';
 import { datedHistory, withRecovery } from '../../space/ledger/history-ids.js';
 import { NodeBudgets } from '../parts/budgets.js';

@@ -2,8 +2,7 @@
  * The app of the server's tests. It has bookings that can conflict, and counters that show whether
  * an update was executed twice.
  */
-import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/model';
-import type { ReadTx } from '@oxbow/sdk/model';
+import { defineApp, mutation, reject, table, unchecked, type ReadTx } from '@oxbow/sdk/internal';
 
 export interface Booking {
   readonly id: string;

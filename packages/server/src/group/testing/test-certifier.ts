@@ -1,7 +1,6 @@
 /** Real keys for tests: those of a server, and those of replicas. */
 import { createHash } from 'node:crypto';
-import { invariant } from '@oxbow/sdk/protocol';
-import type { ReplicaId } from '@oxbow/sdk/protocol';
+import { invariant, type ReplicaId } from '@oxbow/sdk/internal';
 import { isSigned, replicaOfKey, SigningKey } from '../../drivers/peers/ed25519.js';
 import type { Certifier } from '../../clients/certifier.js';
 

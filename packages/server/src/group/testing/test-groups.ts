@@ -2,7 +2,7 @@
  * Several groups for tests of updates over their spaces. Each group has one server with a real log
  * and a real state machine. Messages between the groups arrive in order, when the test says so.
  */
-import type { AppDefinition } from '@oxbow/sdk/model';
+import type { AppDefinition } from '@oxbow/sdk/internal';
 import { decodeTransactionMessage } from '../../transactions/message.js';
 import type { TransactionMessage } from '../../transactions/message.js';
 import type { NodeLimits } from '../../clients/limits.js';

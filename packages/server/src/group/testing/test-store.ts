@@ -2,9 +2,10 @@
  * Stands in for the database file in which a server stores its tables. Writes wait until the test
  * calls `run`. A crash loses those that have not run.
  */
-import { FORM_TABLE } from '@oxbow/sdk/model';
-import type { CommitEntry, LedgerLine, SpaceId } from '@oxbow/sdk/protocol';
-import { decodeEntry, encodeEntry, ledgerLineOf } from '@oxbow/sdk/protocol';
+import {
+  decodeEntry, encodeEntry, FORM_TABLE, ledgerLineOf, type CommitEntry, type LedgerLine,
+  type SpaceId,
+} from '@oxbow/sdk/internal';
 import { ANY_USER, deletionBy, erasureEntry, type Deletion, type Erasure } from '../../space/store/erasure.js';
 import { SERVER_REPLICA } from '../../space/running/migrate.js';
 import type { SpaceEntries, SpaceHead, StoredSpace } from '../../space/store/state-store.js';

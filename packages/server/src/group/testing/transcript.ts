@@ -4,7 +4,7 @@
  * connects`. The lines below it show what the server then sends. The test fails if the server now
  * behaves differently.
  */
-import type { Message } from '@oxbow/sdk/protocol';
+import type { Message } from '@oxbow/sdk/internal';
 import { entryOf, GroupMember } from './group-member.js';
 import { replicaOf, spaceOf, TestClient } from './test-server.js';
 

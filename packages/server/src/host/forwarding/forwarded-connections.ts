@@ -3,8 +3,7 @@
  * leader of a group, on the same node or on another one. Its frames arrive in order. If a frame
  * cannot be sent, the link ends at both sides, so that nobody waits for what was lost.
  */
-import { exactJson } from '@oxbow/sdk/internal';
-import type { Hello } from '@oxbow/sdk/protocol';
+import { exactJson, type Hello } from '@oxbow/sdk/internal';
 import type { ServerLink, ServerLinkEvents } from '../../drivers/client-links/server-link.js';
 import type { ForwardedId } from '../../clients/router/outputs.js';
 import type { ForwardedClient } from '../loop/group-host.js';

@@ -3,7 +3,7 @@
  * the leaders on another. A frame has a kind, the number of the forwarded connection, and a text.
  * There is one forwarded connection for each client and group.
  */
-import type { Hello } from '@oxbow/sdk/protocol';
+import type { Hello } from '@oxbow/sdk/internal';
 import type { Claims } from '../../clients/outputs.js';
 
 /**

@@ -2,7 +2,7 @@
  * The loop of the router, which serves the clients of a node with several groups. It forwards the
  * frames of each space to the leader of the space's group, on this node or on another one.
  */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { Router } from '../../clients/router/router.js';
 import type { ServerLink, ServerLinkEvents } from '../../drivers/client-links/server-link.js';
 import type { ServingEngine } from '../../engine/engine.js';

@@ -3,7 +3,7 @@
  * its turns take. So each node has a processor of its own here: while it works, frames wait for its
  * next turn. The drivers write all frames of a turn for one socket at once, and so does this count.
  */
-import { encodeMessage, type Message } from '@oxbow/sdk/protocol';
+import { encodeMessage, type Message } from '@oxbow/sdk/internal';
 import { afterEach, expect, it, vi } from 'vitest';
 import { controlFrame } from '../../cluster/cluster-message.js';
 import { testApp } from '../../group/testing/test-app.js';

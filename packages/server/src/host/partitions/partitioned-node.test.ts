@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Update } from '@oxbow/sdk/protocol';
+import type { Update } from '@oxbow/sdk/internal';
 import { spaceOf } from '../../group/testing/test-server.js';
 import { PartitionCluster } from './testing/partition-cluster.js';
 

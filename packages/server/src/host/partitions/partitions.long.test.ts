@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import type { CommitEntry } from '@oxbow/sdk/protocol';
+import type { CommitEntry } from '@oxbow/sdk/internal';
 import { freePorts } from '../../../../../test/shared/bench/free-ports.js';
 import { saveBackup } from '../../backup/backup-file.js';
 import { adminTokenOf } from '../../admin/admin-http.js';

@@ -2,7 +2,7 @@
 import {
   HEADS_PER_ANSWER_MAX, HEADS_SILENT_MS, isSpaceId, type HeadsAnswer, type HeadsQuestion,
   type SpaceId,
-} from '@oxbow/sdk/protocol';
+} from '@oxbow/sdk/internal';
 import { expect, test } from 'vitest';
 import { partitionOf, shareWhere } from '../../cluster/placement/space-hash.js';
 import type { GroupContext } from '../../group/parts/config.js';

@@ -9,7 +9,7 @@
 import {
   HEADS_BEAT_MS, HEADS_PER_ANSWER_MAX, HEADS_SILENT_MS, type HeadsAnswer, type HeadsQuestion,
   type MarkAnswer, type SpaceId,
-} from '@oxbow/sdk/protocol';
+} from '@oxbow/sdk/internal';
 import type { Search } from '../../clients/outputs.js';
 import type { Share } from '../../cluster/placement/space-hash.js';
 import type { HostClock } from '../../drivers/process/host-clock.js';

@@ -1,5 +1,5 @@
 /** The watches of heads that the clients of this node have begun, and the limits for them. */
-import type { HeadsAnswer, HeadsQuestion } from '@oxbow/sdk/protocol';
+import type { HeadsAnswer, HeadsQuestion } from '@oxbow/sdk/internal';
 import { watchedRanges } from '../../clients/listing.js';
 import type { NodeLimits } from '../../clients/limits.js';
 import type { Claims, ClientWatches } from '../../clients/outputs.js';

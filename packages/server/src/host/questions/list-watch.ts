@@ -5,10 +5,10 @@
  * Whatever goes wrong with a leader, its names are given out again. The device does not notice,
  * because it is sent only the heads that differ from those that it has.
  */
-import { backoffMs, LIST_BEAT_MS } from '@oxbow/sdk/internal';
 import {
-  HEADS_PER_ANSWER_MAX, HEADS_SILENT_MS, type HeadsQuestion, type SpaceAndCsn, type SpaceId,
-} from '@oxbow/sdk/protocol';
+  backoffMs, HEADS_PER_ANSWER_MAX, HEADS_SILENT_MS, LIST_BEAT_MS, type HeadsQuestion,
+  type SpaceAndCsn, type SpaceId,
+} from '@oxbow/sdk/internal';
 import { mayGiveRead, rightTo } from '../../clients/rights.js';
 import { takeFrom, type ListAsk, type ListFound } from '../../group/heads/listed-heads.js';
 import { includesRead } from '../../space/running/right.js';

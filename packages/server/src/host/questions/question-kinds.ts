@@ -2,7 +2,7 @@
  * Everything that one node asks another one: the fields of each question, its answer, and how long
  * the asker waits for that. Each kind has a handler in question-handlers.ts or in node.ts.
  */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import { RENEWAL_MS } from '../../clients/renewal.js';
 import type { StateSizes } from '../../engine/engine.js';
 import { IMPORT_MS, patienceFor } from '../../group/tasks/file-tasks.js';

@@ -1,4 +1,4 @@
-import { isSpaceId, type ListAnswer, type SpaceId } from '@oxbow/sdk/protocol';
+import { isSpaceId, type ListAnswer, type SpaceId } from '@oxbow/sdk/internal';
 import { expect, test } from 'vitest';
 import { Listing } from '../../clients/listing.js';
 import type { Claims } from '../../clients/outputs.js';

@@ -9,7 +9,7 @@
  * A search looks at a bounded number of names. Users take turns, and each pauses after a search for
  * as long as it took. So no user has a search running for more than half of the time.
  */
-import { LISTED_NAMES_MAX, type SpaceId } from '@oxbow/sdk/protocol';
+import { LISTED_NAMES_MAX, type SpaceId } from '@oxbow/sdk/internal';
 import { allDone } from '../../clients/all-done.js';
 import type { Claims, Search, Searched } from '../../clients/outputs.js';
 import { asks, rightTo } from '../../clients/rights.js';

@@ -4,10 +4,10 @@
  */
 import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex } from '@noble/hashes/utils.js';
-import { COVERAGE_KEY } from '@oxbow/sdk/internal';
-import { OUTCOME_TABLE, Tables, type AppDefinition } from '@oxbow/sdk/model';
-import { errorMessage, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
-import { PARTNER_TABLE } from '@oxbow/sdk/several-spaces';
+import {
+  COVERAGE_KEY, errorMessage, OUTCOME_TABLE, OxbowError, PARTNER_TABLE, Tables, type AppDefinition,
+  type SpaceId,
+} from '@oxbow/sdk/internal';
 import { nodeLimits } from '../../clients/limits.js';
 import { canonical, EXPORT_FORMAT, GROUP_EXPORT } from '../../space/import/export-lines.js';
 import { rowLine } from '../../space/import/row-line.js';

@@ -8,8 +8,9 @@ import { getPublicKey, hashes, sign, verify } from '@noble/ed25519';
 import { hmac } from '@noble/hashes/hmac.js';
 import { sha256, sha512 } from '@noble/hashes/sha2.js';
 import { bytesToHex, concatBytes } from '@noble/hashes/utils.js';
-import { replicaOfKeyHash } from '@oxbow/sdk/protocol';
-import type { ReplicaId, Revocations, SignatureCheck } from '@oxbow/sdk/protocol';
+import {
+  replicaOfKeyHash, type ReplicaId, type Revocations, type SignatureCheck,
+} from '@oxbow/sdk/internal';
 import type { Certifier } from '../../clients/certifier.js';
 import { utf8 } from './utf8.js';
 

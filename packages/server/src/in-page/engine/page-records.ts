@@ -15,8 +15,8 @@ import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex } from '@noble/hashes/utils.js';
 import {
   decodeEntry, decodeRows, encodeEntry, encodeRow, errorMessage, limits, OxbowError,
-} from '@oxbow/sdk/protocol';
-import type { CommitEntry, KeyText, LedgerLine, SpaceId } from '@oxbow/sdk/protocol';
+  type CommitEntry, type KeyText, type LedgerLine, type SpaceId,
+} from '@oxbow/sdk/internal';
 import type { SpaceHead, StoredSpace } from '../../space/store/state-store.js';
 import type { SpaceChanges } from '../../store/records/state-changes.js';
 import type { RecentBounds } from '../../store/records/store-writes.js';

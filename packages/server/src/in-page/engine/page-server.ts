@@ -4,8 +4,7 @@
  *
  * It does not use `Node`, whose router and store for files a page would load and never run.
  */
-import type { AppDefinition } from '@oxbow/sdk/model';
-import type { OxbowError } from '@oxbow/sdk/protocol';
+import type { AppDefinition, OxbowError } from '@oxbow/sdk/internal';
 import type { Certifier } from '../../clients/certifier.js';
 import { nodeLimits, type NodeLimits } from '../../clients/limits.js';
 import type { ServerLink, ServerLinkEvents } from '../../drivers/client-links/server-link.js';

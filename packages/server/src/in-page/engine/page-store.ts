@@ -8,7 +8,7 @@
  * what was written, so the store refuses all calls until it is opened again.
  */
 import type { Storage } from '@oxbow/sdk';
-import { invariant, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import { invariant, OxbowError, type SpaceId } from '@oxbow/sdk/internal';
 import { nodeLimits } from '../../clients/limits.js';
 import {
   headsFound, namesFound, SpaceTooLarge, type GroupStore, type LoggedSlot, type NamesAsk,

@@ -1,7 +1,6 @@
 /** A primary's server with real replicas in the same process. The token is the name of the user. */
 import { memory, openReplica, type Replica, type Storage, type Transport } from '@oxbow/sdk';
-import type { AppDefinition } from '@oxbow/sdk/model';
-import type { OxbowError, SpaceId } from '@oxbow/sdk/protocol';
+import type { AppDefinition, OxbowError, SpaceId } from '@oxbow/sdk/internal';
 import { systemClock } from '../../../../sdk/src/drivers/system-clock.js';
 import { fillable } from '../../../../sdk/src/drivers/testing/fillable.js';
 import { memoryTransport } from '../../../../sdk/src/drivers/transport/transport-memory.js';

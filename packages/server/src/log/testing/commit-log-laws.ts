@@ -5,7 +5,7 @@
  * tells the log at each start which slot the state has reached.
  */
 import { describe, expect, it } from 'vitest';
-import type { OxbowError } from '@oxbow/sdk/protocol';
+import type { OxbowError } from '@oxbow/sdk/internal';
 import type { AppliedState, CommitLog } from '../commit-log.js';
 
 /** A log on a disk that survives crashes. */

@@ -1,6 +1,6 @@
 /** The rules for every WriteAheadLog. Each implementation must pass this suite. */
 import { describe, expect, it } from 'vitest';
-import type { OxbowError } from '@oxbow/sdk/protocol';
+import type { OxbowError } from '@oxbow/sdk/internal';
 import type { WriteAheadLog } from '../wal/write-ahead-log.js';
 
 /** A log on a disk that survives crashes. */

@@ -1,5 +1,5 @@
 /** The errors of a write-ahead log that cannot be read or written, each with what to do. */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 
 export const unreadable = (what: string, cause: Error): OxbowError =>
   new OxbowError(

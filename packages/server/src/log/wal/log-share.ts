@@ -7,7 +7,7 @@
  * until no group needs it or any older one. A group that writes little would keep old files for
  * ever. It is therefore asked to write again what it still needs (`WriteAheadLogEvents.onRewrite`).
  */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { groupOfRecord, isLeftRecord, leftRecord } from '../../paxos/codec/record-codec.js';
 import type {
   PayloadWriter, WalRecord, WriteAheadLog, WriteAheadLogEvents,

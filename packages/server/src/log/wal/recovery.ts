@@ -6,7 +6,7 @@
  * The log also contains marks, which are notes of the log itself. Records and marks form a chain
  * (record.ts).
  */
-import type { OxbowError } from '@oxbow/sdk/protocol';
+import type { OxbowError } from '@oxbow/sdk/internal';
 import type { SegmentDirectory } from './append-file.js';
 import { damaged, lostSegment, otherLayout, unreadable } from './log-errors.js';
 import { CHAIN_START, isOtherLayout, keptFrom } from './record.js';

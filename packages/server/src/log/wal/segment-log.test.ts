@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { runs } from '../../../../../test/chance.js';
 import { openSegmentDirectory } from '../../drivers/disk/segment-file.js';
 import { CHAIN_START, MARK_BYTES, bytesOf, readLink, recordBytes, sealLink } from './record.js';

@@ -10,7 +10,7 @@
  * Further reading: Gray and Reuter, "Transaction Processing", 1993, §9 (group commit); Rebello et
  * al., "Can Applications Recover from fsync Failures?", ATC'20.
  */
-import { OxbowError, invariant } from '@oxbow/sdk/protocol';
+import { OxbowError, invariant } from '@oxbow/sdk/internal';
 import type { SegmentDirectory } from './append-file.js';
 import { failed } from './log-errors.js';
 import {

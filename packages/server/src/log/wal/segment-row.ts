@@ -7,7 +7,7 @@
  * segment. The old records in a renamed file do no harm: each record contains the checksum of the
  * one before, and theirs do not fit (record.ts).
  */
-import { invariant } from '@oxbow/sdk/protocol';
+import { invariant } from '@oxbow/sdk/internal';
 import type { SegmentDirectory, SegmentFile } from './append-file.js';
 import { MARK_BYTES } from './record.js';
 import { segmentName } from './recovery.js';

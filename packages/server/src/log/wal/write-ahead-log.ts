@@ -4,7 +4,7 @@
  * OSDI'06 §6). For the log, a record is only bytes. The rules for every implementation are in
  * `testing/write-ahead-log-laws.ts`.
  */
-import type { OxbowError } from '@oxbow/sdk/protocol';
+import type { OxbowError } from '@oxbow/sdk/internal';
 
 export interface WriteAheadLogEvents {
   /**

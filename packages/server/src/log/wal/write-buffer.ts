@@ -7,7 +7,7 @@
  * A link is drafted when it is appended. It gets its place in the log and its checksum right before
  * it is written. That is called sealing (record.ts).
  */
-import { invariant } from '@oxbow/sdk/protocol';
+import { invariant } from '@oxbow/sdk/internal';
 import { bytesOf, draftBytes, recordBytes, sealLink } from './record.js';
 import type { Bytes, ChainEnd } from './record.js';
 

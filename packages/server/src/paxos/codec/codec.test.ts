@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { runs } from '../../../../../test/chance.js';
 import type { Ballot, MemberId } from '../data/ballot.js';
 import type { Member } from '../data/configuration.js';

@@ -2,7 +2,7 @@
  * Reads the numbers, texts and byte arrays that `FieldWriter` (fields.ts) wrote. If the bytes are
  * invalid, it throws an `OxbowError` with the code that was given to the constructor.
  */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { TEXT_UNITS_MAX } from './fields.js';
 
 export class FieldReader {

@@ -7,7 +7,7 @@
  * Numbers are written as float64, which is exact up to 2^53 and fast. Texts are written as UTF-16
  * code units in groups of seven bits, so an ASCII character takes one byte.
  */
-import { invariant } from '@oxbow/sdk/protocol';
+import { invariant } from '@oxbow/sdk/internal';
 
 export interface Fields {
   u8(value: number): void;

@@ -3,7 +3,7 @@
  * decodes them. Two nodes can share several groups over one link, so each frame contains the number
  * of its group.
  */
-import { unreachable } from '@oxbow/sdk/protocol';
+import { unreachable } from '@oxbow/sdk/internal';
 import type { PaxosMessage } from '../data/message.js';
 import { FieldReader } from './field-reader.js';
 import { FieldSizer, FieldWriter } from './fields.js';

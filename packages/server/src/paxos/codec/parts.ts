@@ -2,7 +2,7 @@
  * Writes and reads the parts that records on disk and messages between servers have in common:
  * ballots, lists of members, and proposed values.
  */
-import { unreachable } from '@oxbow/sdk/protocol';
+import { unreachable } from '@oxbow/sdk/internal';
 import { isSameBallot } from '../data/ballot.js';
 import type { Ballot, MemberId } from '../data/ballot.js';
 import type { Configuration, Member, Membership } from '../data/configuration.js';

@@ -2,7 +2,7 @@
  * Encodes the records that a member of a Paxos group writes to disk, and decodes them. All groups
  * of a server share one write-ahead log, so each record contains the number of its group.
  */
-import { unreachable } from '@oxbow/sdk/protocol';
+import { unreachable } from '@oxbow/sdk/internal';
 import type { PaxosRecord } from '../data/record.js';
 import { FieldReader } from './field-reader.js';
 import { FieldSizer, FieldWriter } from './fields.js';

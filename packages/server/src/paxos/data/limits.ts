@@ -3,7 +3,7 @@
  * together. A slot is a position in the replicated log; it is chosen when a majority of the voters
  * has the same value for it on disk.
  */
-import { invariant } from '@oxbow/sdk/protocol';
+import { invariant } from '@oxbow/sdk/internal';
 
 export interface PaxosLimits {
   /** How often the host must call `tick`. */

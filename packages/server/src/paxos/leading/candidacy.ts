@@ -13,7 +13,7 @@
  * the new leader proposes anything, it must have every slot that any of these members knows as
  * chosen.
  */
-import { invariant } from '@oxbow/sdk/protocol';
+import { invariant } from '@oxbow/sdk/internal';
 import { compareBallots, isSameBallot } from '../data/ballot.js';
 import type { Ballot, MemberId } from '../data/ballot.js';
 import { isVoter, quorumSize } from '../data/configuration.js';

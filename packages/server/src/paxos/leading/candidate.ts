@@ -4,7 +4,7 @@
  * to the others. They could elect it without its disk, and after a crash it must not use the same
  * ballot again.
  */
-import { invariant } from '@oxbow/sdk/protocol';
+import { invariant } from '@oxbow/sdk/internal';
 import type { Ballot } from '../data/ballot.js';
 import type { PaxosMessage } from '../data/message.js';
 import type { MemberCore } from '../slots/member-core.js';

@@ -5,7 +5,7 @@
  *
  * A log entry is chosen when a majority of the voters has it on disk.
  */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import type { MemberId } from '../data/ballot.js';
 import { findMember, quorumSize } from '../data/configuration.js';
 import type { Configuration, Member, Membership } from '../data/configuration.js';

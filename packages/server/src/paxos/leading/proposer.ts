@@ -8,7 +8,7 @@
  * answer covers all slots up to a number, and the last chosen slot is found by sorting these few
  * numbers.
  */
-import { invariant } from '@oxbow/sdk/protocol';
+import { invariant } from '@oxbow/sdk/internal';
 import type { Ballot, MemberId } from '../data/ballot.js';
 import { quorumSize } from '../data/configuration.js';
 import type { Configuration } from '../data/configuration.js';

@@ -8,7 +8,7 @@
  * something. Heartbeats are numbered, so a late answer to an old one cannot be mistaken. Ongaro,
  * "Consensus", 2014, §6.4; etcd #20418 shows what goes wrong otherwise.
  */
-import { invariant } from '@oxbow/sdk/protocol';
+import { invariant } from '@oxbow/sdk/internal';
 import type { PaxosOutputs } from '../data/outputs.js';
 
 interface Read {

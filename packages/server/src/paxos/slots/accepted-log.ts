@@ -8,7 +8,7 @@
  *
  * A ballot is one attempt of a member to lead the group.
  */
-import { invariant } from '@oxbow/sdk/protocol';
+import { invariant } from '@oxbow/sdk/internal';
 import type { Ballot } from '../data/ballot.js';
 import type { Value } from '../data/value.js';
 

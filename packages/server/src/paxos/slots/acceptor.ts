@@ -11,7 +11,7 @@
  * A slot is a position in the replicated log. It is chosen when a majority of the voters has the
  * same value for it on disk. A ballot is one attempt of a member to lead the group.
  */
-import { invariant } from '@oxbow/sdk/protocol';
+import { invariant } from '@oxbow/sdk/internal';
 import { compareBallots, isSameBallot } from '../data/ballot.js';
 import type { Ballot } from '../data/ballot.js';
 import type { AcceptedValue, PaxosMessage } from '../data/message.js';

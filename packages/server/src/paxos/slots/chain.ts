@@ -13,7 +13,7 @@
  * a `begin`. The entry that changes the list of members (the stop-sign) is judged like a command.
  * Otherwise an old one could replace members that its leader never knew.
  */
-import { unreachable } from '@oxbow/sdk/protocol';
+import { unreachable } from '@oxbow/sdk/internal';
 import { isSameBallot } from '../data/ballot.js';
 import type { Ballot } from '../data/ballot.js';
 import type { Configuration } from '../data/configuration.js';

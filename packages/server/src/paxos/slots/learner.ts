@@ -8,7 +8,7 @@
  * accepted under the ballot of the leader that says so. All others must be requested. Lamport,
  * "Paxos Made Simple", 2001, §2.3.
  */
-import { invariant } from '@oxbow/sdk/protocol';
+import { invariant } from '@oxbow/sdk/internal';
 import { isSameBallot } from '../data/ballot.js';
 import type { Ballot, MemberId } from '../data/ballot.js';
 import { findMember, isVoter, quorumSize } from '../data/configuration.js';

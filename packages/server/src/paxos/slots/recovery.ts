@@ -7,7 +7,7 @@
  * A slot is a position in the replicated log. It is chosen when a majority of the voters has the
  * same value for it on disk. A ballot is one attempt of a member to lead the group.
  */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { compareBallots } from '../data/ballot.js';
 import type { Ballot, MemberId } from '../data/ballot.js';
 import type { Base, PaxosRecord } from '../data/record.js';

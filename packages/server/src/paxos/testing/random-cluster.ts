@@ -8,7 +8,7 @@
  * A slot is a position in the replicated log. It is chosen when a majority of the voters has the
  * same value for it on disk.
  */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import type { Ballot, MemberId } from '../data/ballot.js';
 import type { Configuration, Member } from '../data/configuration.js';
 import { paxosLimits } from '../data/limits.js';

@@ -7,7 +7,7 @@
  * Messages arrive in the order in which they were sent. Writes reach the disk at once, unless the
  * transcript says otherwise. Heartbeats are left out, unless the transcript contains `> show`.
  */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import type { MemberId } from '../data/ballot.js';
 import type { Member } from '../data/configuration.js';
 import { paxosLimits } from '../data/limits.js';

@@ -2,7 +2,7 @@
  * What is wrong with one line of an import. A converted database repeats a few mistakes thousands
  * of times, so each mistake has a kind, by which the command sums them up.
  */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 
 export interface Mistake {
   readonly line: number;

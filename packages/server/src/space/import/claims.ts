@@ -3,9 +3,10 @@
  * its space. But `check` sees only a few lines at a time, and remembers nothing. So it answers with
  * what each row claims, and the command compares the claims (cli/import/claim-sorter.ts).
  */
-import { hasValue, sha256, type TableConstraints } from '@oxbow/sdk/internal';
-import { fieldText, keyOfRow, prefixText, type TableShape } from '@oxbow/sdk/model';
-import { OxbowError, type KeyText, type Row } from '@oxbow/sdk/protocol';
+import {
+  fieldText, hasValue, keyOfRow, OxbowError, prefixText, sha256, type KeyText, type Row,
+  type TableConstraints, type TableShape,
+} from '@oxbow/sdk/internal';
 
 /** A row holds a key or the values of a unique index, or it refers to the key of another row. */
 export type Claim = { readonly line: number; readonly table: string; readonly value: string } & (

@@ -9,11 +9,10 @@
  *     {"replica":"r1","seq":7,"user":"ann",…}    and its ledger
  *     {"end":"…"}                                the SHA-256 of all lines before, see `canonical`
  */
-import { exactJson, applyTypes, isCount } from '@oxbow/sdk/internal';
 import {
-  decodeEffects, encodeEffects, errorMessage, isReplicaId, isSpaceId, limits, OxbowError, valueForm,
-} from '@oxbow/sdk/protocol';
-import type { KeyText, LedgerLine, Row, SpaceId } from '@oxbow/sdk/protocol';
+  applyTypes, decodeEffects, encodeEffects, errorMessage, exactJson, isCount, isReplicaId,
+  isSpaceId, limits, OxbowError, valueForm, type KeyText, type LedgerLine, type Row, type SpaceId,
+} from '@oxbow/sdk/internal';
 import { badLine } from './bad-line.js';
 
 export const GROUP_EXPORT = 'group-export';

@@ -6,10 +6,9 @@
  * a schema that converts values would convert them twice.
  */
 import {
-  acceptResult, asType, fieldsDroppedBy, holderOf, looksLikeDate, putAlone, runSteps, type Path,
+  acceptResult, asType, errorMessage, fieldsDroppedBy, holderOf, keyOfRow, looksLikeDate,
+  OxbowError, putAlone, runSteps, sameValue, type Effect, type Path, type Row, type TableShape,
 } from '@oxbow/sdk/internal';
-import { keyOfRow, sameValue, type TableShape } from '@oxbow/sdk/model';
-import { errorMessage, OxbowError, type Effect, type Row } from '@oxbow/sdk/protocol';
 import { BadLine, badLine, quoted } from './bad-line.js';
 import type { RowItem } from './export-lines.js';
 

@@ -4,9 +4,10 @@
  * The first line has the `appVersion` of the rows, because an idle space isn't migrated yet. A row
  * that lacks a step which the rest of its space has had also has its own `version`.
  */
-import { FAILED_KEY, MIGRATION_TABLE, withTypes } from '@oxbow/sdk/internal';
-import { FIRST_FORM, FORM_TABLE, formAt, formOf } from '@oxbow/sdk/model';
-import { OxbowError, type KeyText, type Row } from '@oxbow/sdk/protocol';
+import {
+  FAILED_KEY, FIRST_FORM, FORM_TABLE, formAt, formOf, MIGRATION_TABLE, OxbowError, withTypes,
+  type KeyText, type Row,
+} from '@oxbow/sdk/internal';
 import { IMPORT_TABLE, importMarkOf, SPACE_IMPORTING } from '../import-mark.js';
 import { FailureList } from '../running/failure-list.js';
 

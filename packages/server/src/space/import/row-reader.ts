@@ -2,12 +2,10 @@
  * Decides what an import stores for one row of its file, and what that row claims. This needs the
  * app's schemas and migrations, so it runs at the leader, under the watchdog for the app's code.
  */
-import { MIGRATION_TABLE } from '@oxbow/sdk/internal';
 import {
-  FILE_TABLE, FORM_TABLE, formIn, migrateRow, OUTCOME_TABLE, type AppDefinition, type TableShape,
-} from '@oxbow/sdk/model';
-import { OxbowError, type Row, type SpaceId } from '@oxbow/sdk/protocol';
-import { PARTNER_TABLE, TRANSACTED_TABLE } from '@oxbow/sdk/several-spaces';
+  FILE_TABLE, FORM_TABLE, formIn, migrateRow, MIGRATION_TABLE, OUTCOME_TABLE, OxbowError,
+  PARTNER_TABLE, TRANSACTED_TABLE, type AppDefinition, type Row, type SpaceId, type TableShape,
+} from '@oxbow/sdk/internal';
 import { RECOVERED_TABLE } from '../ledger/recovered.js';
 import { wasStopped, type AppCode } from '../running/app-code.js';
 import { STARTS_KEY } from '../running/old-pages.js';

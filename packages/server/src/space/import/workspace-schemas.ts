@@ -3,8 +3,7 @@
  * their mutations check what they write, and every page would have to load them. An import runs no
  * mutation, so it applies these instead. Stored rows and exports never meet them.
  */
-import { validate, type AnySchema } from '@oxbow/sdk/internal';
-import type { AppDefinition, TableShape } from '@oxbow/sdk/model';
+import { validate, type AnySchema, type AppDefinition, type TableShape } from '@oxbow/sdk/internal';
 import { isFields } from './export-lines.js';
 
 interface Field {

@@ -1,5 +1,5 @@
 /** Whom an update comes from, as a space sees it. */
-import type { Effect, Outcome, ReplicaId, SpaceId } from '@oxbow/sdk/protocol';
+import type { Effect, Outcome, ReplicaId, SpaceId } from '@oxbow/sdk/internal';
 import type { CallKey } from './call-keys.js';
 import type { Ask, Right } from '../running/right.js';
 

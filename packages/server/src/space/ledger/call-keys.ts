@@ -9,9 +9,10 @@
  */
 import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js';
-import type { Reader } from '@oxbow/sdk/model';
-import { limits, type CommitEntry, type Effect, type Outcome } from '@oxbow/sdk/protocol';
-import { remembered, remembering, TRANSACTED_TABLE } from '@oxbow/sdk/several-spaces';
+import {
+  limits, remembered, remembering, TRANSACTED_TABLE, type CommitEntry, type Effect, type Outcome,
+  type Reader,
+} from '@oxbow/sdk/internal';
 
 export interface CallKey {
   /** See `keyIdOf`. */

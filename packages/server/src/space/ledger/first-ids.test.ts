@@ -1,6 +1,6 @@
 /** Tests that an update is not applied again under another id after its commit is gone. */
 import { describe, expect, test } from 'vitest';
-import type { Outcome, Update } from '@oxbow/sdk/protocol';
+import type { Outcome, Update } from '@oxbow/sdk/internal';
 import { replicaOf, spaceOf, TestServer } from '../../group/testing/test-server.js';
 import { FIRST_IDS_MAX, UNDOS_MAX } from './first-ids.js';
 

@@ -13,11 +13,11 @@
  * A tab never repeats its own undo, so only the deleted rows of other tabs put its undos in doubt.
  * The retry of a conflict is treated like an undo (follow-ups.ts).
  */
-import { keyText, OUTCOME_TABLE, outcomeEffect, outcomeIn, type Tables } from '@oxbow/sdk/model';
-import { checksum, isOfKey, updateKey } from '@oxbow/sdk/protocol';
-import type {
-  CommitEntry, Effect, KeyText, Outcome, ReplicaId, Row, SpaceId, Update, UpdateId,
-} from '@oxbow/sdk/protocol';
+import {
+  checksum, isOfKey, keyText, OUTCOME_TABLE, outcomeEffect, outcomeIn, updateKey, type CommitEntry,
+  type Effect, type KeyText, type Outcome, type ReplicaId, type Row, type SpaceId, type Tables,
+  type Update, type UpdateId,
+} from '@oxbow/sdk/internal';
 import {
   fits, identitiesOf, isEmpty, markOf, nothingToUndo, replacementOf, UNDO_PREFIX, verdictsOf,
   type Identity, type Verdict,

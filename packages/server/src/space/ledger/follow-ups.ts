@@ -11,9 +11,10 @@
  * the present id, so a verdict is filed under that, with a mark for the first id and the time. Only
  * if the update has had another id, or a copy's update is in the way, is it filed under these.
  */
-import { checksum, updateKey } from '@oxbow/sdk/protocol';
-import type { CommitEntry, Needs, Outcome, ReplicaId, Update, UpdateId } from '@oxbow/sdk/protocol';
-import { TRANSACTED_TABLE } from '@oxbow/sdk/several-spaces';
+import {
+  checksum, TRANSACTED_TABLE, updateKey, type CommitEntry, type Needs, type Outcome, type ReplicaId,
+  type Update, type UpdateId,
+} from '@oxbow/sdk/internal';
 import { claimedId } from './unproved-ids.js';
 
 export const UNDO_PREFIX = 'undo of ';

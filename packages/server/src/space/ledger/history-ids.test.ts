@@ -1,4 +1,4 @@
-import { limits } from '@oxbow/sdk/protocol';
+import { limits } from '@oxbow/sdk/internal';
 import { describe, expect, test } from 'vitest';
 import { begunMs, datedHistory, firstHistory, hasUndone, undoingBefore, withRecovery } from './history-ids.js';
 

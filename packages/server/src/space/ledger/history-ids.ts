@@ -11,7 +11,7 @@
  * The ids of older versions say none of this. After a failover without a recovery, an id has only
  * `-since`, with its own time.
  */
-import { isRecoveringHistory, recoveringHistory } from '@oxbow/sdk/protocol';
+import { isRecoveringHistory, recoveringHistory } from '@oxbow/sdk/internal';
 
 const HELD = '-held';
 const FIRST = '-first';

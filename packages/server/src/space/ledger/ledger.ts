@@ -12,8 +12,10 @@
  * Being retired only decides which clients are told about a replica (group/space-feed.ts). Whether
  * an update runs never depends on it, so the servers need not agree on it.
  */
-import { invariant, isRival, markOf, profileOf } from '@oxbow/sdk/protocol';
-import type { LedgerLine, Mark, ReplicaId, Update, UpdateId } from '@oxbow/sdk/protocol';
+import {
+  invariant, isRival, markOf, profileOf, type LedgerLine, type Mark, type ReplicaId, type Update,
+  type UpdateId,
+} from '@oxbow/sdk/internal';
 import { ANY_USER } from '../store/erasure.js';
 import { SERVER_REPLICA } from '../running/migrate.js';
 

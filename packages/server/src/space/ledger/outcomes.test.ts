@@ -4,8 +4,10 @@
  * them.
  */
 import { expect, test } from 'vitest';
-import { OUTCOME_TABLE, outcomeIn, reissuedSeqIn, Tables } from '@oxbow/sdk/model';
-import type { CommitEntry, Page, Row, Transfer, Update, UpdateId } from '@oxbow/sdk/protocol';
+import {
+  OUTCOME_TABLE, outcomeIn, reissuedSeqIn, Tables, type CommitEntry, type Page, type Row,
+  type Transfer, type Update, type UpdateId,
+} from '@oxbow/sdk/internal';
 import { testApp } from '../../group/testing/test-app.js';
 import { replicaOf, spaceOf, TestServer, type TestClient } from '../../group/testing/test-server.js';
 import { SERVER_REPLICA } from '../running/migrate.js';

@@ -16,13 +16,11 @@
  * says for which commits the results are complete. If there is a gap after these commits when a
  * space is opened, the coverage starts anew.
  */
-import { COVERAGE_KEY, isLaterTime, latestTimeKey, standingWith } from '@oxbow/sdk/internal';
-import { OUTCOME_TABLE, outcomeEffect, outcomeIn, reissuedKey } from '@oxbow/sdk/model';
-import type { Standing, Tables } from '@oxbow/sdk/model';
-import { encodeEntry, encodeRow } from '@oxbow/sdk/protocol';
-import type {
-  CommitEntry, Effect, KeyText, ReplicaId, Row, Update, UpdateId,
-} from '@oxbow/sdk/protocol';
+import {
+  COVERAGE_KEY, encodeEntry, encodeRow, isLaterTime, latestTimeKey, OUTCOME_TABLE, outcomeEffect,
+  outcomeIn, reissuedKey, standingWith, type CommitEntry, type Effect, type KeyText, type ReplicaId,
+  type Row, type Standing, type Tables, type Update, type UpdateId,
+} from '@oxbow/sdk/internal';
 import type { RecentLogBounds } from '../store/recent-log.js';
 import type { KeptCommit } from '../store/state-store.js';
 import { authorOfOrdinary, decodeKept, ifReadable, isDecoded } from '../store/stored-commits.js';

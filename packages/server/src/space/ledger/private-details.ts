@@ -7,10 +7,10 @@
  * A signed commit can reach every reader, because peers pass its text on unchanged. So the server
  * signs only `publicEntry`, and sends the author the detail without a signature.
  */
-import { OUTCOME_TABLE } from '@oxbow/sdk/model';
-import type { AppDefinition } from '@oxbow/sdk/model';
-import { copyCommit } from '@oxbow/sdk/internal';
-import type { CommitEntry, Effect, ReplicaId, Row } from '@oxbow/sdk/protocol';
+import {
+  copyCommit, OUTCOME_TABLE, type AppDefinition, type CommitEntry, type Effect, type ReplicaId,
+  type Row,
+} from '@oxbow/sdk/internal';
 import { SERVER_REPLICA } from '../running/migrate.js';
 
 /** The user of a client, as the reader of one space. */

@@ -3,8 +3,7 @@
  * updates write it, so it survives a crash or a new leader exactly as far as they do. Only the
  * spaces of a recovering history have it.
  */
-import { keyText, type Reader } from '@oxbow/sdk/model';
-import type { Effect } from '@oxbow/sdk/protocol';
+import { keyText, type Effect, type Reader } from '@oxbow/sdk/internal';
 import { hasUndone } from './history-ids.js';
 
 export const RECOVERED_TABLE = '.recovered';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { CommitEntry, Outcome, ReplicaId, Update, Value } from '@oxbow/sdk/protocol';
+import type { CommitEntry, Outcome, ReplicaId, Update, Value } from '@oxbow/sdk/internal';
 import { Reissued } from './reissued.js';
 
 // reason: any text can be an id in a test.

@@ -8,8 +8,10 @@
  * result of the first one, and changes nothing. It does the same if two tabs undo the same update,
  * or retry the same conflict, because neither knew of the other.
  */
-import { decodeEntry, encodeEntry, updateKey } from '@oxbow/sdk/protocol';
-import type { CommitEntry, Outcome, ReplicaId, Update, UpdateId } from '@oxbow/sdk/protocol';
+import {
+  decodeEntry, encodeEntry, updateKey, type CommitEntry, type Outcome, type ReplicaId, type Update,
+  type UpdateId,
+} from '@oxbow/sdk/internal';
 import { fits, identitiesOf, verdictsOf, type Identity } from './follow-ups.js';
 
 /** How many updates are remembered. Older ones are left to first-ids.ts. */

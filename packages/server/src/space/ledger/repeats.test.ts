@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
-import type { CommitEntry, ReplicaId, Update } from '@oxbow/sdk/protocol';
-import { TRANSACT } from '@oxbow/sdk/several-spaces';
+import { TRANSACT, type CommitEntry, type ReplicaId, type Update } from '@oxbow/sdk/internal';
 import { nodeLimits } from '../../clients/limits.js';
 import { spaceOf } from '../../group/testing/test-server.js';
 import { tablesWithoutIndexes } from '../running/indexed-rows.js';

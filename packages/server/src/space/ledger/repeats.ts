@@ -4,11 +4,10 @@
  * from rows once those are gone (first-ids.ts), or under a stand-in (unproved-ids.ts). Nothing else
  * needs to know which of them has answered. See docs/internals/identity.md.
  */
-import { wasCommitted, type SeenUpdate } from '@oxbow/sdk/internal';
-import type {
-  CommitEntry, Outcome, ReplicaId, SpaceId, Update, UpdateId,
-} from '@oxbow/sdk/protocol';
-import { TRANSACT } from '@oxbow/sdk/several-spaces';
+import {
+  TRANSACT, wasCommitted, type CommitEntry, type Outcome, type ReplicaId, type SeenUpdate,
+  type SpaceId, type Update, type UpdateId,
+} from '@oxbow/sdk/internal';
 import type { FirstIds } from './first-ids.js';
 import { ALREADY_RETRIED, replacedBy, replacementOf } from './follow-ups.js';
 import type { Ledger } from './ledger.js';

@@ -3,8 +3,7 @@
  * committed. Only a stored outcome tells the author that it has run again.
  */
 import { describe, expect, test } from 'vitest';
-import { outcomeIn, Tables } from '@oxbow/sdk/model';
-import type { Update } from '@oxbow/sdk/protocol';
+import { outcomeIn, Tables, type Update } from '@oxbow/sdk/internal';
 import { testApp } from '../../group/testing/test-app.js';
 import { replicaOf, spaceOf } from '../../group/testing/test-server.js';
 import { SpaceActor } from '../actor.js';

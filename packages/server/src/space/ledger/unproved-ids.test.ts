@@ -1,5 +1,4 @@
-import { remarkKey } from '@oxbow/sdk/internal';
-import { OUTCOME_TABLE } from '@oxbow/sdk/model';
+import { OUTCOME_TABLE, remarkKey } from '@oxbow/sdk/internal';
 import { expect, it } from 'vitest';
 import { replicaOf, TestServer } from '../../group/testing/test-server.js';
 import { standInFor } from './unproved-ids.js';

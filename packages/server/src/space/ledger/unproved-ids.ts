@@ -5,7 +5,7 @@
  * for the id, which means nothing to clients, and by which the server recognizes a repeat from the
  * same user.
  */
-import { isOfKey, type ReplicaId, type Update, type UpdateId } from '@oxbow/sdk/protocol';
+import { isOfKey, type ReplicaId, type Update, type UpdateId } from '@oxbow/sdk/internal';
 
 /** Replaces the version of the UUID, which is 8 in an id that was made from a key. */
 const withVersion = ({ replica, seq }: UpdateId, version: string): UpdateId =>

@@ -3,9 +3,7 @@
  * get commits and rows without them. A group without a server is the exception: its deputy takes
  * over with what it has got as a client.
  */
-import { copyCommit } from '@oxbow/sdk/internal';
-import type { CommitEntry, Effect } from '@oxbow/sdk/protocol';
-import { TRANSACTED_TABLE } from '@oxbow/sdk/several-spaces';
+import { copyCommit, TRANSACTED_TABLE, type CommitEntry, type Effect } from '@oxbow/sdk/internal';
 
 /** All clients share one copy of a commit, so that its text and its signature are made once. */
 const copies = new WeakMap<CommitEntry, CommitEntry>();

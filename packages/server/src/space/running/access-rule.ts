@@ -3,10 +3,10 @@
  * *rule space*. A rule is code of the app, so it may throw or return anything. Such a failure is a
  * value here, and never counts as a right or as its end.
  */
-import { observeCopies } from '@oxbow/sdk/internal';
-import type { AppDefinition, Reader, ReadSet } from '@oxbow/sdk/model';
-import { errorMessage, isSpaceId } from '@oxbow/sdk/protocol';
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import {
+  errorMessage, isSpaceId, observeCopies, type AppDefinition, type Reader, type ReadSet,
+  type SpaceId,
+} from '@oxbow/sdk/internal';
 import { wasStopped, type AppCode } from './app-code.js';
 import type { Right } from './right.js';
 

@@ -1,6 +1,6 @@
-import { observeCopies } from '@oxbow/sdk/internal';
-import { defineApp, table, Tables, type Tx } from '@oxbow/sdk/model';
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import {
+  defineApp, observeCopies, table, Tables, type SpaceId, type Tx,
+} from '@oxbow/sdk/internal';
 import { describe, expect, test } from 'vitest';
 import { AppCode, type AppCall } from './app-code.js';
 

@@ -3,9 +3,9 @@
  * migrations, reports and queries. Such code may never end, so the host can stop it. It only reads
  * and collects results, so a stop leaves nothing half done (docs/internals/app-code.md).
  */
-import { copiedValues, frozenValues } from '@oxbow/sdk/internal';
-import type { Guard } from '@oxbow/sdk/model';
-import type { SpaceId, UpdateId } from '@oxbow/sdk/protocol';
+import {
+  copiedValues, frozenValues, type Guard, type SpaceId, type UpdateId,
+} from '@oxbow/sdk/internal';
 
 /** Names a run for the log, and for the next process if this one has to end. */
 export interface AppCall {

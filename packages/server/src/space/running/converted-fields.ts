@@ -3,9 +3,9 @@
  * failed with its old values, so an update that was made on that row may carry them in its
  * arguments. After the correction, they would overwrite converted values, such as euros over cents.
  */
-import { MIGRATION_TABLE } from '@oxbow/sdk/internal';
-import { keyText, sameValue, type AppDefinition, type Reader } from '@oxbow/sdk/model';
-import type { Effect, Row } from '@oxbow/sdk/protocol';
+import {
+  keyText, MIGRATION_TABLE, sameValue, type AppDefinition, type Effect, type Reader, type Row,
+} from '@oxbow/sdk/internal';
 
 const CONVERTED_KEY = keyText('converted');
 /** Only rows whose field names are data can reach this. Then every field counts as converted. */

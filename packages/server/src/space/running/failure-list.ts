@@ -1,9 +1,8 @@
 /** The list of the rows whose migration has failed, while a migration changes it. */
 import {
-  FAILED_KEY, failedRowsOf, hashOfRow, MIGRATION_TABLE, type FailedRow,
+  FAILED_KEY, failedRowsOf, hashOfRow, MIGRATION_TABLE, type Effect, type FailedRow, type KeyText,
+  type Reader, type Row,
 } from '@oxbow/sdk/internal';
-import type { Reader } from '@oxbow/sdk/model';
-import type { Effect, KeyText, Row } from '@oxbow/sdk/protocol';
 
 /** If more rows of a space fail, the step is wrong. The list must also fit into a commit. */
 export const FAILED_ROWS_MAX = 1_000;

@@ -1,5 +1,5 @@
 import * as fc from 'fast-check';
-import { ALL, defineApp, keyText, table, Tables, words } from '@oxbow/sdk/model';
+import { ALL, defineApp, keyText, table, Tables, words } from '@oxbow/sdk/internal';
 import { expect, test } from 'vitest';
 import { AppCode } from './app-code.js';
 import { IndexedRows, tablesWithoutIndexes } from './indexed-rows.js';

@@ -3,9 +3,10 @@
  * only devices use cost nothing. Building a word index can take seconds. So it happens in parts,
  * with other work in between, and does not count as the time of the app's code (app-code.ts).
  */
-import { PRIMARY, TableData, Tables } from '@oxbow/sdk/model';
-import type { Hits, IndexShape, Range, Reader, Shapes } from '@oxbow/sdk/model';
-import type { Effect, KeyText, Row } from '@oxbow/sdk/protocol';
+import {
+  PRIMARY, TableData, Tables, type Effect, type Hits, type IndexShape, type KeyText, type Range,
+  type Reader, type Row, type Shapes,
+} from '@oxbow/sdk/internal';
 import { rowBytes } from '../../transactions/row-bytes.js';
 import type { AppCode, Unfinished } from './app-code.js';
 

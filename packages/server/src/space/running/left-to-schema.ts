@@ -3,9 +3,7 @@
  * default. Only the present schema exists, so a space that stays closed until the next step never
  * gets that part, and its rows end up different from those of a space that was open.
  */
-import { acceptResult, runSteps } from '@oxbow/sdk/internal';
-import { sameValue, type TableShape } from '@oxbow/sdk/model';
-import type { Row } from '@oxbow/sdk/protocol';
+import { acceptResult, runSteps, sameValue, type Row, type TableShape } from '@oxbow/sdk/internal';
 
 export interface LeftToSchema {
   readonly table: string;

@@ -1,10 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { defineApp, formOf, modelLimits, mutation, outcomeIn, table, unchecked } from '@oxbow/sdk/model';
-import type { AppDefinition } from '@oxbow/sdk/model';
-import { decodeEntry, encodeEntry } from '@oxbow/sdk/protocol';
-import type {
-  CommitEntry, OxbowError, ReplicaId, SpaceId, Update, Value,
-} from '@oxbow/sdk/protocol';
+import {
+  decodeEntry, defineApp, encodeEntry, formOf, modelLimits, mutation, outcomeIn, table, unchecked,
+  type AppDefinition, type CommitEntry, type OxbowError, type ReplicaId, type SpaceId, type Update,
+  type Value,
+} from '@oxbow/sdk/internal';
 import { SpaceActor } from '../actor.js';
 import { AppCode } from './app-code.js';
 import type { Author } from '../ledger/author.js';

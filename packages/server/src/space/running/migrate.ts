@@ -9,13 +9,11 @@
  *
  * A row whose step fails stays as it is, and is listed so that a corrected step can reach it.
  */
-import type { FailedRow } from '@oxbow/sdk/internal';
 import {
-  formEffect, formOf, formRowOf, hasSteps, modelLimits, PRIMARY, stepsRunAfter,
-} from '@oxbow/sdk/model';
-import type { AppDefinition, Form, Reader, Tables, TableShape } from '@oxbow/sdk/model';
-import { encodeRow, OxbowError } from '@oxbow/sdk/protocol';
-import type { Effect, KeyText, ReplicaId, Row, SpaceId } from '@oxbow/sdk/protocol';
+  encodeRow, formEffect, formOf, formRowOf, hasSteps, modelLimits, OxbowError, PRIMARY,
+  stepsRunAfter, type AppDefinition, type Effect, type FailedRow, type Form, type KeyText,
+  type Reader, type ReplicaId, type Row, type SpaceId, type Tables, type TableShape,
+} from '@oxbow/sdk/internal';
 import type { AppCode } from './app-code.js';
 import { ConvertedFields } from './converted-fields.js';
 import { FailureList } from './failure-list.js';

@@ -3,9 +3,10 @@
  * may have misread them, whereas its earlier work is sound, however late it arrives. An update
  * names the last commit that its author had, so a space remembers where each migration began.
  */
-import { isBuiltIn, MIGRATION_TABLE } from '@oxbow/sdk/internal';
-import { formOf, formRowOf, keyText, type AppDefinition, type Reader } from '@oxbow/sdk/model';
-import type { Effect, SpaceId, UpdateBody } from '@oxbow/sdk/protocol';
+import {
+  formOf, formRowOf, isBuiltIn, keyText, MIGRATION_TABLE, type AppDefinition, type Effect,
+  type Reader, type SpaceId, type UpdateBody,
+} from '@oxbow/sdk/internal';
 
 export const STARTS_KEY = keyText('starts');
 

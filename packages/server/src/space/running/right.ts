@@ -1,5 +1,5 @@
 /** Rights to spaces, whether a token gives them or the app's `access`. */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 
 /**
  * The rights to a space. With `w`, a user reads nothing there. They can only write through

@@ -1,6 +1,5 @@
 /** What the app's `server` rules learn about an update, besides its arguments and the rows. */
-import { exactJson } from '@oxbow/sdk/internal';
-import { freezeValue, type ServerContext } from '@oxbow/sdk/model';
+import { exactJson, freezeValue, type ServerContext } from '@oxbow/sdk/internal';
 
 /** Reads the monotonic clock. */
 export type Uptime = () => ServerContext['uptime'];

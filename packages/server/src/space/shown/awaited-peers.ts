@@ -3,8 +3,9 @@
  * those along. But in a new history, or after the server has given one back, only their own authors
  * can. Those may be gone for good, so the wait has a bound, and overtaken.ts covers the latecomers.
  */
-import { byReplica, isOfKey, limits } from '@oxbow/sdk/protocol';
-import type { ReplicaId, SpaceId, Update, UpdateId } from '@oxbow/sdk/protocol';
+import {
+  byReplica, isOfKey, limits, type ReplicaId, type SpaceId, type Update, type UpdateId,
+} from '@oxbow/sdk/internal';
 
 /** Within this time, every device that is online has connected again. */
 export const PEERS_MS = 2 * limits.reconnectMsMax;

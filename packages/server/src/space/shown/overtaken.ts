@@ -8,10 +8,10 @@
  * use says how far their authors had seen each source. The latter share the table of `transact`,
  * which clients don't get, and which keeps them for a week. After that, every latecomer is told.
  */
-import { isShownTable } from '@oxbow/sdk/internal';
-import { ALL, PRIMARY, type Reader, type ReadSet } from '@oxbow/sdk/model';
-import { limits, type Effect } from '@oxbow/sdk/protocol';
-import { remembered, remembering } from '@oxbow/sdk/several-spaces';
+import {
+  ALL, isShownTable, limits, PRIMARY, remembered, remembering, type Effect, type Reader,
+  type ReadSet,
+} from '@oxbow/sdk/internal';
 import { shortHash } from '../ledger/call-keys.js';
 
 export const OVERTAKEN_TABLE = '.overtaken';

@@ -2,7 +2,7 @@
  * Puts the rows that a store has read into tables, and measures them. That takes about a
  * millisecond for a thousand rows, so the host does it in slices before the space opens.
  */
-import type { Shapes } from '@oxbow/sdk/model';
+import type { Shapes } from '@oxbow/sdk/internal';
 import { tablesWithoutIndexes } from '../running/indexed-rows.js';
 import { NO_BYTES, withEffects } from './space-size.js';
 import type { StoredSpace } from './state-store.js';

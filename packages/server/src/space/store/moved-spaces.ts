@@ -6,8 +6,7 @@
  * Of each space, a short record stays. It keeps the space's number from being used again, and says
  * that another group has the space now.
  */
-import { isSpaceId } from '@oxbow/sdk/protocol';
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import { isSpaceId, type SpaceId } from '@oxbow/sdk/internal';
 import { encodeWord, isWord, logNewer, wordFields } from '../../log/log-format.js';
 import type { SpaceEntries } from './state-store.js';
 

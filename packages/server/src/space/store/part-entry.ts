@@ -3,8 +3,7 @@
  * makes it (actor.ts). A backup needs this function, because it contains no spaces that still wait
  * for such a commit (backup/settled-states.ts).
  */
-import { limits } from '@oxbow/sdk/protocol';
-import type { CommitEntry, LedgerLine } from '@oxbow/sdk/protocol';
+import { limits, type CommitEntry, type LedgerLine } from '@oxbow/sdk/internal';
 import type { Prepared } from '../../transactions/log-records.js';
 import { SERVER_REPLICA } from '../running/migrate.js';
 import type { SpaceHead } from './state-store.js';

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { encodeEntry, type CommitEntry, type ReplicaId } from '@oxbow/sdk/protocol';
+import { encodeEntry, type CommitEntry, type ReplicaId } from '@oxbow/sdk/internal';
 import { CacheRoom } from './cache-room.js';
 import { keptFactorOf, RecentLog } from './recent-log.js';
 

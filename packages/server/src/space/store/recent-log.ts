@@ -6,8 +6,7 @@
  * clients that catch up, and can date an update that uses another space. Searches for duplicates
  * and outcomes skip them, because nodes of older versions do not keep them.
  */
-import { encodeEntry } from '@oxbow/sdk/protocol';
-import type { CommitEntry, UpdateId } from '@oxbow/sdk/protocol';
+import { encodeEntry, type CommitEntry, type UpdateId } from '@oxbow/sdk/internal';
 import { rowBytes, valueBytes } from '../../transactions/row-bytes.js';
 import { Cache, type CacheRoom } from './cache-room.js';
 import type { KeptCommit } from './state-store.js';

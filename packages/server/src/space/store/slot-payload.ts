@@ -2,7 +2,7 @@
  * Reads the payload of a log entry as the batches that a store applies. The group and the thread
  * that writes the state both read it, because bytes pass between threads much faster than objects.
  */
-import { encodeBatch, readBatch, type SpaceId } from '@oxbow/sdk/protocol';
+import { encodeBatch, readBatch, type SpaceId } from '@oxbow/sdk/internal';
 import { hasParts, hasTransactions, isWord, PARTS_MARK } from '../../log/log-format.js';
 import {
   decodeLogEntry, encodeLogEntry, spaceOfRecord, type LogEntry,

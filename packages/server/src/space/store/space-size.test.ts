@@ -1,4 +1,4 @@
-import { defineApp, each, table, Tables, words } from '@oxbow/sdk/model';
+import { defineApp, each, table, Tables, words } from '@oxbow/sdk/internal';
 import { expect, test } from 'vitest';
 import { NO_BYTES, SpaceSize, withEffects } from './space-size.js';
 

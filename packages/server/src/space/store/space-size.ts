@@ -3,10 +3,10 @@
  * a space from disk must never get a higher number than the code that later changes its rows. It
  * gets a lower one if the app has multi-entry indexes, which the stores do not know.
  */
-import { placeOf, placesOf } from '@oxbow/sdk/model';
-import type { Reader, Shapes, TableShape } from '@oxbow/sdk/model';
-import type { Effect, KeyText, Row } from '@oxbow/sdk/protocol';
-import { TRANSACTED_TABLE } from '@oxbow/sdk/several-spaces';
+import {
+  placeOf, placesOf, TRANSACTED_TABLE, type Effect, type KeyText, type Reader, type Row,
+  type Shapes, type TableShape,
+} from '@oxbow/sdk/internal';
 import { rowBytes } from '../../transactions/row-bytes.js';
 
 /** The memory for what the server remembers about one replica (space/ledger/ledger.ts). */

@@ -7,7 +7,7 @@
  */
 import type {
   CommitEntry, Effect, KeyText, LedgerLine, Row, SpaceAndCsn, SpaceId,
-} from '@oxbow/sdk/protocol';
+} from '@oxbow/sdk/internal';
 import type { TransactionRecord } from '../../transactions/log-records.js';
 import type { Deletion, Erasure } from './erasure.js';
 import type { ImportHead, StateExport, StateImport } from '../../snapshots/state-transfer.js';

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { encodeEntry, type CommitEntry } from '@oxbow/sdk/protocol';
+import { encodeEntry, type CommitEntry } from '@oxbow/sdk/internal';
 import { runs } from '../../../../../test/chance.js';
 import { entry, space } from '../testing/store-calls.js';
 import { authorOfOrdinary, decodeKept, StoredCommits } from './stored-commits.js';

@@ -5,7 +5,7 @@
  * Most commits are ordinary: a device's update was applied under its first id, and undid nothing.
  * Opening a space needs to know no more about them, so they stay text until a client asks.
  */
-import { OxbowError, storedEntry, type CommitEntry, type ReplicaId } from '@oxbow/sdk/protocol';
+import { OxbowError, storedEntry, type CommitEntry, type ReplicaId } from '@oxbow/sdk/internal';
 import type { KeptCommit, StoredSpace } from './state-store.js';
 
 /** The fields of a commit's text have a fixed order. */

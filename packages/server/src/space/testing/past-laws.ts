@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as fc from 'fast-check';
 import { afterEach, describe, expect, test } from 'vitest';
-import type { Effect, Row, SpaceId } from '@oxbow/sdk/protocol';
+import type { Effect, Row, SpaceId } from '@oxbow/sdk/internal';
 import { runs } from '../../../../../test/chance.js';
 import type { SpaceEntries, StateStore } from '../store/state-store.js';
 import type { StateChunk, StateExport, StateImport } from '../../snapshots/state-transfer.js';

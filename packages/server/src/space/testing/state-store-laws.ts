@@ -4,7 +4,7 @@
  */
 import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import type { Effect, Row, SpaceId } from '@oxbow/sdk/protocol';
+import type { Effect, Row, SpaceId } from '@oxbow/sdk/internal';
 import { runs } from '../../../../../test/chance.js';
 import type { Erased } from '../store/erasure.js';
 import {

@@ -2,7 +2,7 @@
  * Lets tests call a server's database with promises in place of callbacks, and makes commits for
  * it.
  */
-import type { CommitEntry, Effect, ReplicaId, Row, SpaceId } from '@oxbow/sdk/protocol';
+import type { CommitEntry, Effect, ReplicaId, Row, SpaceId } from '@oxbow/sdk/internal';
 import type {
   Committed, Dropped, PartCommitted, Prepared, TransactionRecord,
 } from '../../transactions/log-records.js';

@@ -5,7 +5,7 @@
  * It remembers nothing between two calls, and its input and result are plain data. So it can run in
  * any thread (state-thread.ts).
  */
-import { invariant, type SpaceId } from '@oxbow/sdk/protocol';
+import { invariant, type SpaceId } from '@oxbow/sdk/internal';
 import { readPayload } from '../../space/store/slot-payload.js';
 import type { SpaceEntries, StorePlace } from '../../space/store/state-store.js';
 import { FormerRows, type PastProgress, type TimedSlot } from '../records/former-rows.js';

@@ -7,8 +7,8 @@
  * When a group's state is replaced, the new state gets a new store number. One record says which
  * store number the group uses.
  */
-import type { PageFile } from '@oxbow/sdk/disk';
-import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import type { PageFile } from '@oxbow/sdk/internal/disk';
+import { OxbowError, type SpaceId } from '@oxbow/sdk/internal';
 import type { StorePlace } from '../../space/store/state-store.js';
 import { Pace } from '../records/pace.js';
 import type { RecordSource } from '../records/state-chunks.js';

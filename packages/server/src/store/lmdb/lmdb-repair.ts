@@ -3,7 +3,7 @@
  * record belongs to a space, the other spaces are not harmed. If it is only an old commit, even its
  * own space is saved (damaged-commits.ts).
  */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import { dropDamagedCommits } from '../records/damaged-commits.js';
 import { Pace } from '../records/pace.js';
 import { isEntryKey, spaceNumberOf, spaceOf, SPACES } from '../records/store-keys.js';

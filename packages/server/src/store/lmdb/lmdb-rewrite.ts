@@ -7,8 +7,8 @@
  * files happen while the store writes nothing. Until then the old file is in use.
  */
 import { statfsSync } from 'node:fs';
-import { removePathAsync, type PageFile } from '@oxbow/sdk/disk';
-import { invariant, OxbowError } from '@oxbow/sdk/protocol';
+import { removePathAsync, type PageFile } from '@oxbow/sdk/internal/disk';
+import { invariant, OxbowError } from '@oxbow/sdk/internal';
 import {
   incomingFolder, openDatabase, openPages, syncIncoming, writeRecords, type Database,
   type RecordCheck,

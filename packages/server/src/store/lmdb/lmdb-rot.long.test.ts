@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
-import type { OxbowError } from '@oxbow/sdk/protocol';
+import type { OxbowError } from '@oxbow/sdk/internal';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { seeds } from '../../../../../test/chance.js';
 import { apply, close, entry, gone, put, space } from '../../space/testing/store-calls.js';

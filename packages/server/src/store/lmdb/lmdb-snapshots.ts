@@ -3,7 +3,7 @@
  * transaction, so that LMDB does not overwrite its pages. All these transactions must end before
  * the database is closed, so `Snapshots` keeps a list of them.
  */
-import type { PageFile } from '@oxbow/sdk/disk';
+import type { PageFile } from '@oxbow/sdk/internal/disk';
 import { openPages, READERS_MAX, type Database, type RecordCheck } from './lmdb-environment.js';
 import { Pace } from '../records/pace.js';
 import { damaged } from '../records/store-records.js';

@@ -5,7 +5,7 @@
  *
  * The store queues commits and tasks. The file decides when to write, and when the tasks run.
  */
-import { invariant, OxbowError, type Row, type SpaceId } from '@oxbow/sdk/protocol';
+import { invariant, OxbowError, type Row, type SpaceId } from '@oxbow/sdk/internal';
 import { MAP_SPACE } from '../../cluster/placement/map-space.js';
 import type { ImportHead, StateExport, StateImport } from '../../snapshots/state-transfer.js';
 import { payloadOf } from '../../space/store/slot-payload.js';

@@ -9,7 +9,7 @@
  */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { fileModeIn, isDiskFull, removePath, syncFolder } from '@oxbow/sdk/disk';
+import { fileModeIn, isDiskFull, removePath, syncFolder } from '@oxbow/sdk/internal/disk';
 
 const BOOT_ID = '/proc/sys/kernel/random/boot_id';
 

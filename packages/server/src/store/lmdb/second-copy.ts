@@ -5,7 +5,7 @@
  * one, so every record of a healthy file fails its checksum.
  */
 import type { RootDatabase } from 'lmdb';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { checkReadingWith } from '../records/store-records.js';
 
 type Database = RootDatabase<string, Buffer>;

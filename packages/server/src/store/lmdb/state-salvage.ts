@@ -6,9 +6,9 @@
  * The numbers of the saved spaces have gaps, so merge the states before they are imported
  * (backup/merged-state.ts).
  */
-import type { PageFile } from '@oxbow/sdk/disk';
+import type { PageFile } from '@oxbow/sdk/internal/disk';
 import { openPages } from './lmdb-environment.js';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import type { StateExport } from '../../snapshots/state-transfer.js';
 import { Pace } from '../records/pace.js';
 import { RecordExport, type RecordSource, type TravellingRecord } from '../records/state-chunks.js';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { open, type RootDatabase } from 'lmdb';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { limits, type OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import { limits, type OxbowError, type SpaceId } from '@oxbow/sdk/internal';
 import type { StateStore } from '../../space/store/state-store.js';
 import {
   stateStoreLaws, type LawOptions, type StoreUnderTest,

@@ -6,7 +6,7 @@
  * A mark is stored as the former value "there was no such row", with everything in the row's key.
  * So it expires, travels and is erased with the other former values, and older versions see no row.
  */
-import type { ReplicaId, UpdateId } from '@oxbow/sdk/protocol';
+import type { ReplicaId, UpdateId } from '@oxbow/sdk/internal';
 import { rowBytesOf, rowKey, rowOfFormer, tableOf } from './store-keys.js';
 
 /** The marks come before all real tables, and reads of the past begin at `AFTER_MARKS`. */

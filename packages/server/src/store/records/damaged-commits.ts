@@ -3,7 +3,7 @@
  * which are kept for clients that were away. So they can be deleted early, and such clients get all
  * rows instead. The newest commit must stay, because every reader of a state expects one.
  */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import { csnOf, spaceKey, spanOf } from './store-keys.js';
 import {
   isSound, mustReadRightly, readSpaceRecord, sealBytes, SEAL_CHARS, type PutRecord,

@@ -1,5 +1,4 @@
-import { Tables } from '@oxbow/sdk/model';
-import type { CommitEntry, Effect, ReplicaId } from '@oxbow/sdk/protocol';
+import { Tables, type CommitEntry, type Effect, type ReplicaId } from '@oxbow/sdk/internal';
 import { describe, expect, test } from 'vitest';
 import { MemoryDisk } from '../../drivers/testing/memory-disk.js';
 import { importEffect } from '../../space/import-mark.js';

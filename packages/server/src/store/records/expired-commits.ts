@@ -4,8 +4,9 @@
  * those. The newest expired change of a space stays, too. Devices that were up to date continue
  * from it, and a backup of a past moment ends with it.
  */
-import { decodeStoredRows } from '@oxbow/sdk/internal';
-import { storedEntry, type CommitEntry, type KeyText, type SpaceId } from '@oxbow/sdk/protocol';
+import {
+  decodeStoredRows, storedEntry, type CommitEntry, type KeyText, type SpaceId,
+} from '@oxbow/sdk/internal';
 import { importMarkOf } from '../../space/import-mark.js';
 import { isCovered, OUTCOMES } from '../../space/ledger/outcomes.js';
 import type { Expired, ExpiryAsk } from '../../space/store/state-store.js';

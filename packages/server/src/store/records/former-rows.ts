@@ -17,8 +17,9 @@
  *
  * Each node keeps these records for itself. They are not part of the digests that nodes compare.
  */
-import { appliedEntry, invariant, updateKey } from '@oxbow/sdk/protocol';
-import type { CommitEntry, SpaceId } from '@oxbow/sdk/protocol';
+import {
+  appliedEntry, invariant, updateKey, type CommitEntry, type SpaceId,
+} from '@oxbow/sdk/internal';
 import { timestampIn } from '../../paxos/codec/base-text.js';
 import type { SpaceEntries, StorePlace } from '../../space/store/state-store.js';
 import { timeLimits } from '../../time/limits.js';

@@ -5,8 +5,7 @@
  * A large space is read page by page. Nothing is remembered between the pages: the rows of a past
  * moment never change, so each page can be read from the present state of the store.
  */
-import { decodeStoredRows } from '@oxbow/sdk/internal';
-import type { Effect } from '@oxbow/sdk/protocol';
+import { decodeStoredRows, type Effect } from '@oxbow/sdk/internal';
 import type { PastAsk, PastFound } from '../../space/store/state-store.js';
 import { AFTER_MARKS } from './commit-marks.js';
 import { NO_ROW } from './former-rows.js';

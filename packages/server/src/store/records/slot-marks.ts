@@ -4,7 +4,7 @@
  * goes beyond a slot that somebody has asked for, and a snapshot is taken before the next one
  * begins.
  */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 
 export interface Mark {
   readonly slot: number;

@@ -1,5 +1,5 @@
 /** Finds names or heads of spaces in a snapshot of the state store, without reading rows. */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import {
   headsFound, namesFound, type NamesAsk, type NamesFound,
 } from '../../space/store/state-store.js';

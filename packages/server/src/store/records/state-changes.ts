@@ -4,10 +4,10 @@
  * The ledger says for each replica which of its updates was executed last, so that none is executed
  * twice.
  */
-import { appliedEntry, invariant } from '@oxbow/sdk/protocol';
-import type {
-  AppliedEntry, AppliedRow, KeyText, LedgerLine, SpaceId,
-} from '@oxbow/sdk/protocol';
+import {
+  appliedEntry, invariant, type AppliedEntry, type AppliedRow, type KeyText, type LedgerLine,
+  type SpaceId,
+} from '@oxbow/sdk/internal';
 import type { SpaceEntries, SpaceHead } from '../../space/store/state-store.js';
 
 export interface SpaceChanges {

@@ -5,7 +5,7 @@
  * however they are split into chunks.
  */
 import { createHash } from 'node:crypto';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import type { StateChunk, StateExport, StateHead } from '../../snapshots/state-transfer.js';
 import { isEntryKey, isSpaceKey, isTravelling } from './store-keys.js';
 import { damaged, isSound, readSpaceRecord, sealBytes } from './store-records.js';

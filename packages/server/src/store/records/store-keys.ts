@@ -11,7 +11,7 @@
  * bytes.
  */
 import { createHash } from 'node:crypto';
-import type { KeyText, SpaceId } from '@oxbow/sdk/protocol';
+import type { KeyText, SpaceId } from '@oxbow/sdk/internal';
 
 export type MetaName =
   'layout' | 'history' | 'bound' | 'applied' | 'base' | 'spaces' | 'words' | 'timestamp' | 'past';

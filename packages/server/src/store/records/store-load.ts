@@ -6,8 +6,7 @@
  * Besides the rows, a space has a ledger. It says for each replica which of its updates was
  * executed last.
  */
-import { decodeStoredRows } from '@oxbow/sdk/internal';
-import type { LedgerLine, SpaceId } from '@oxbow/sdk/protocol';
+import { decodeStoredRows, type LedgerLine, type SpaceId } from '@oxbow/sdk/internal';
 import { rowBytes } from '../../transactions/row-bytes.js';
 import { SpaceTooLarge, type RowBatch, type StoredSpace } from '../../space/store/state-store.js';
 import { StoredCommits } from '../../space/store/stored-commits.js';

@@ -10,7 +10,7 @@
  * says which of its updates was executed last.
  */
 import { crc32 } from 'node:zlib';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import type { Deletion } from '../../space/store/erasure.js';
 import type { SpaceHead } from '../../space/store/state-store.js';
 

@@ -2,7 +2,7 @@
  * Checks that keep a node from using the state of another cluster, or replacing its state by an
  * older one.
  */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 
 /** Errors: `store-foreign` if the state belongs to another cluster. */
 export function mustBelong(

@@ -7,8 +7,7 @@
  * The records of a space are its rows, its newest commits, and its ledger. The ledger has a line
  * for each replica, which says which of its updates was executed last.
  */
-import { FORM_TABLE } from '@oxbow/sdk/model';
-import { invariant, type LedgerLine, type SpaceId } from '@oxbow/sdk/protocol';
+import { FORM_TABLE, invariant, type LedgerLine, type SpaceId } from '@oxbow/sdk/internal';
 import { ANY_USER, deletionBy, erasureEntry, type Erasure } from '../../space/store/erasure.js';
 import { SERVER_REPLICA } from '../../space/running/migrate.js';
 import { keptFactorOf } from '../../space/store/recent-log.js';

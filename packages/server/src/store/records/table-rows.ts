@@ -2,7 +2,7 @@
  * Reads one table from a snapshot of the state store. A follower keeps no space in memory, and
  * needs only the table of its files.
  */
-import { decodeRows, type Row, type SpaceId } from '@oxbow/sdk/protocol';
+import { decodeRows, type Row, type SpaceId } from '@oxbow/sdk/internal';
 import type { TableAsk } from '../../space/store/state-store.js';
 import { rowKey, spaceKey, spaceOf, SPACES, spanOf, type KeySpan } from './store-keys.js';
 import { openRecord, readSpaceRecord, type RecordView } from './store-records.js';

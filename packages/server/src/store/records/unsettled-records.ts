@@ -7,7 +7,7 @@
  * If damage hid such a record, a space would no longer be held, and only a part of an update would
  * be committed. So another record has the number of these records and the sum of their checksums.
  */
-import { invariant } from '@oxbow/sdk/protocol';
+import { invariant } from '@oxbow/sdk/internal';
 import type { SpaceEntries } from '../../space/store/state-store.js';
 import {
   decodeLogEntry, encodeLogEntry, type TransactionRecord,

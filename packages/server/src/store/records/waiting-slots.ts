@@ -1,5 +1,5 @@
 /** Which log entries a state store writes next. Each entry has a number, its slot. */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import type { StorePlace } from '../../space/store/state-store.js';
 import { metaKey } from './store-keys.js';
 import { sealBytes } from './store-records.js';

@@ -15,7 +15,7 @@
  * One step is a millisecond. Samples count for a shorter time than in the product, and the clocks
  * differ more in speed. So a short run shows what otherwise takes hours.
  */
-import { invariant } from '@oxbow/sdk/protocol';
+import { invariant } from '@oxbow/sdk/internal';
 import type { MemberId } from '../../paxos/data/ballot.js';
 import { seeded } from '../../paxos/testing/random-cluster.js';
 import { timeLimitsOf, type TimeLimits } from '../limits.js';

@@ -1,4 +1,4 @@
-import type { CommitEntry, ReplicaId, SpaceId } from '@oxbow/sdk/protocol';
+import type { CommitEntry, ReplicaId, SpaceId } from '@oxbow/sdk/internal';
 import { describe, expect, it } from 'vitest';
 import { faultIn, type History, type Submitted } from './history.js';
 

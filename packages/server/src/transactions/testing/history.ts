@@ -3,8 +3,7 @@
  * updates, and everything must look as if they had been executed one after the other in this order.
  * The timestamps of the commits must give this order, because snapshots rely on that.
  */
-import { updateKey } from '@oxbow/sdk/protocol';
-import type { CommitEntry, SpaceId } from '@oxbow/sdk/protocol';
+import { updateKey, type CommitEntry, type SpaceId } from '@oxbow/sdk/internal';
 import type { Seen } from './seen-app.js';
 import type { Order } from './test-leader.js';
 

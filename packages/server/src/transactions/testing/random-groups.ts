@@ -4,7 +4,7 @@
  * the end all faults stop, and everything must be settled. Then `history.ts` checks what clients
  * have seen. The same seed always gives the same run.
  */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import type { TransactionLimits } from '../limits.js';
 import { faultIn } from './history.js';
 import type { Read, Submitted } from './history.js';

@@ -2,8 +2,9 @@
  * The app of the random test. Each update stores what it has read in other spaces, or returns it
  * with a rejection. So a test can check later whether this was right.
  */
-import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/model';
-import type { ReadTx, SpacesTx } from '@oxbow/sdk/model';
+import {
+  defineApp, mutation, reject, table, unchecked, type ReadTx, type SpacesTx,
+} from '@oxbow/sdk/internal';
 
 export interface Work {
   readonly id: string;

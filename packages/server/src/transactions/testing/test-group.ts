@@ -3,7 +3,7 @@
  * some of the log entries that were under way are lost. The former leader does not notice that, and
  * goes on. If the groups share a database, they lend their spaces.
  */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import { decodeLogEntry, encodeLogEntry } from '../log-records.js';
 import type { Borrowed } from '../surroundings.js';
 import { Unsettled } from '../unsettled.js';

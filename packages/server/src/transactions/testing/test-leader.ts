@@ -2,11 +2,10 @@
  * The leader of a group in tests of transactions. It has real tables, runs real mutations, and
  * writes to the log of a `TestGroup`.
  */
-import { execute, Tables } from '@oxbow/sdk/model';
-import type { Reader } from '@oxbow/sdk/model';
-import { updateKey } from '@oxbow/sdk/protocol';
-import type { CommitEntry, EntryBatch, ReplicaId, SpaceId, Update } from '@oxbow/sdk/protocol';
-import { OtherSpaces } from '@oxbow/sdk/several-spaces';
+import {
+  execute, OtherSpaces, Tables, updateKey, type CommitEntry, type EntryBatch, type Reader,
+  type ReplicaId, type SpaceId, type Update,
+} from '@oxbow/sdk/internal';
 import type { Lender } from '../lender.js';
 import type { TransactionLimits } from '../limits.js';
 import type { Committed, LogEntry, Prepared } from '../log-records.js';

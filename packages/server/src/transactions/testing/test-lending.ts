@@ -1,5 +1,5 @@
 /** A node that lends its spaces, in tests of transactions, and its fences in the database. */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import { Lender } from '../lender.js';
 import type { LeaderParts, TestLeader } from './test-leader.js';
 import type { TestRows } from './test-rows.js';

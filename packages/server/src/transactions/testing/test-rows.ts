@@ -1,7 +1,5 @@
 /** The rows of all spaces of a group, for tests of transactions. */
-import { Tables } from '@oxbow/sdk/model';
-import { updateKey } from '@oxbow/sdk/protocol';
-import type { CommitEntry, SpaceId } from '@oxbow/sdk/protocol';
+import { Tables, updateKey, type CommitEntry, type SpaceId } from '@oxbow/sdk/internal';
 import type { LogEntry } from '../log-records.js';
 import { seenApp } from './seen-app.js';
 

@@ -2,7 +2,7 @@
  * Several groups that send each other messages, in virtual time. Space `s0` belongs to group 0,
  * `s1` to group 1, and so on from the beginning.
  */
-import type { ReplicaId, SpaceId } from '@oxbow/sdk/protocol';
+import type { ReplicaId, SpaceId } from '@oxbow/sdk/internal';
 import { seeded } from '../../paxos/testing/random-cluster.js';
 import type { TransactionLimits } from '../limits.js';
 import { decodeTransactionMessage, encodeTransactionMessage, isOfOrder } from '../message.js';

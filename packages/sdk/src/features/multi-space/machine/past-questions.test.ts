@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import {
-  BARRIERS_SINCE, decodeMessage, encodePastPage, readPastQuestion,
+  decodeMessage, encodePastPage, PROTOCOL_NEWEST, readPastQuestion,
   type BarrierAt, type BarrierFailed, type Message, type SpaceId,
-} from '../../../protocol/entry.js';
+} from '../../../protocol/internal.js';
 import type { LinkId } from '../../../replica/primitives/outputs.js';
 import type { OpenSpace } from '../../../replica/space/open-space.js';
 import { askPast, type PastAnswer } from './past-questions.js';
@@ -21,7 +21,7 @@ class Bench {
   readonly #reads = new Reads(this.#peers, () => true);
 
   connect(link: LinkId, hasOpened = true): this {
-    const session = { version: BARRIERS_SINCE, send: (message: Message) => void this.sent.push(message) };
+    const session = { version: PROTOCOL_NEWEST, send: (message: Message) => void this.sent.push(message) };
     const historyOf = (): string | undefined => (hasOpened ? 'one' : undefined);
     // reason: questions use only these two parts of a peer.
     this.#peers.set(link, { session, historyOf } as unknown as SyncLink);

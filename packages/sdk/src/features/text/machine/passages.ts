@@ -14,7 +14,7 @@ export interface EditConflict {
   readonly args: Value;
   readonly outcome: FinalOutcome;
   readonly obstacles: readonly Obstacle[];
-  accept(): void;
+  dismiss(): void;
 }
 
 /** Words of this user that did not get into a text as they were typed. */
@@ -106,7 +106,7 @@ export function passagesOf<C extends EditConflict>(conflicts: readonly C[]): Pas
       ...about, conflicts: list, by: [...new Set(users)],
       text: chars.map(({ text }) => text).join('').replace(/^\n+/, ''),
       anchor: chars[0] && BEFORE + chars[0].id,
-      accept: () => list.forEach((conflict) => conflict.accept()),
+      accept: () => list.forEach((conflict) => conflict.dismiss()),
     };
   });
 }

@@ -2,10 +2,10 @@
  * A router with groups behind it. Each group is a real node with one member. The spaces `a/…`
  * belong to group 1, and `b/…` to group 2.
  */
-import { decodeCalled, kindOf, type CallAnswer } from '@oxbow/sdk/internal';
-import type { AppDefinition } from '@oxbow/sdk/model';
-import { decodeMessage, decodePeerMessage, isOthersFrame, isPeerFrame } from '@oxbow/sdk/protocol';
-import type { Message, PeerMessage } from '@oxbow/sdk/protocol';
+import {
+  decodeCalled, decodeMessage, decodePeerMessage, isOthersFrame, isPeerFrame, kindOf,
+  type AppDefinition, type CallAnswer, type Message, type PeerMessage,
+} from '@oxbow/sdk/internal';
 import type { Certifier } from '../../certifier.js';
 import { nodeLimits, type NodeLimits } from '../../limits.js';
 import type { Claims, LinkId, Refusal } from '../../outputs.js';

@@ -2,7 +2,7 @@
  * Brings the groups that this node leads in line with the map: first their members, then their
  * leader. Only a few groups change at a time, because each change pauses its group.
  */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { joinOf, nameOfMember } from '../../../cluster/node-name.js';
 import type { PartitionRow } from '../../../cluster/placement/partition-map.js';
 import type { PaxosLog } from '../../../log/paxos-log.js';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ReplicaId } from '@oxbow/sdk/protocol';
+import type { ReplicaId } from '@oxbow/sdk/internal';
 import { controlFrame } from '../../../cluster/cluster-message.js';
 import { space } from '../../../space/testing/store-calls.js';
 import type { TransactionMessage } from '../../../transactions/message.js';

@@ -26,7 +26,7 @@
  * | `said` | a space and a line break, and a message for the leader of the space's group |
  * | `progress` | a list of `Progress` as JSON, for the leader of the system group |
  */
-import { isSpaceId, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import { isSpaceId, OxbowError, type SpaceId } from '@oxbow/sdk/internal';
 import { controlFrame } from '../../../cluster/cluster-message.js';
 import { isMemberId, nameOfMember } from '../../../cluster/node-name.js';
 import type { Progress } from '../../../cluster/placement/intention.js';

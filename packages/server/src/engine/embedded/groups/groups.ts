@@ -6,7 +6,7 @@
  * links between the nodes (group-ports.ts). A group that is idle quiesces: its members stop their
  * heartbeats, because those of many groups would cost much.
  */
-import { invariant, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import { invariant, OxbowError, type SpaceId } from '@oxbow/sdk/internal';
 import type { GroupView } from '../../../cluster/status/partitions-status.js';
 import { QuietTimes } from '../../../backup/quiet-times.js';
 import {

@@ -3,7 +3,7 @@
  * the sender and one for the receiver (snapshots/). This file connects them with the database
  * and the connections of one server, and passes each answer back to them.
  */
-import type { OxbowError } from '@oxbow/sdk/protocol';
+import type { OxbowError } from '@oxbow/sdk/internal';
 import type { Logger } from '../../../drivers/process/log.js';
 import type { StateStore } from '../../../space/store/state-store.js';
 import { transferLimits, type TransferLimits } from '../../../snapshots/limits.js';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { encodeBatch, type OxbowError } from '@oxbow/sdk/protocol';
+import { encodeBatch, type OxbowError } from '@oxbow/sdk/internal';
 import { MemoryDisk, MemoryStore } from '../../../drivers/testing/memory-store.js';
 import type { MemberId } from '../../../paxos/data/ballot.js';
 import { entry, put, space } from '../../../space/testing/store-calls.js';

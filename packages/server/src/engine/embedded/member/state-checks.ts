@@ -3,7 +3,7 @@
  * log, the database and the connections of one server. If this server's data differs from that of
  * the majority, it is set aside, and the others send a copy, as after any other damage.
  */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import type { Logger } from '../../../drivers/process/log.js';
 import type { CommitLog } from '../../../log/commit-log.js';
 import type { MemberId } from '../../../paxos/data/ballot.js';

@@ -1,4 +1,4 @@
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { expect, test } from 'vitest';
 import type { NodeLinkEvents } from '../../../cluster/node-links.js';
 import { parseNodeList } from '../../../cluster/node-list.js';

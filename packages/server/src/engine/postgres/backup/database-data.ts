@@ -2,7 +2,7 @@
  * What operators read from the database: backups, the list of spaces, and single
  * spaces. Each request has a snapshot of its own, and needs no owner of a space.
  */
-import { invariant, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import { invariant, OxbowError, type SpaceId } from '@oxbow/sdk/internal';
 import { commitLines } from '../../../backup/commit-lines.js';
 import { mergeRecords, type Merged } from '../../../backup/merged-state.js';
 import { pastWanted, type PastWanted } from '../../../backup/past-state.js';

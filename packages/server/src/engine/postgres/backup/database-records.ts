@@ -3,7 +3,7 @@
  * The spaces are numbered in the order of their names. So each table has its rows in the order of
  * the records' keys already, and its primary key delivers them without sorting.
  */
-import { invariant, OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import { invariant, OxbowError, type SpaceId } from '@oxbow/sdk/internal';
 import type { PastWanted } from '../../../backup/past-state.js';
 import type { RecordPages, StateRecords } from '../../../backup/state-records.js';
 import type { Deletion } from '../../../space/store/erasure.js';

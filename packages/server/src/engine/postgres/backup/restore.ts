@@ -6,7 +6,7 @@
  * The schema gets a new history, for the reason that backup/backup-data.ts gives.
  */
 import { v7 as datedId } from 'uuid';
-import { ledgerLineOf, OxbowError, storedEntry } from '@oxbow/sdk/protocol';
+import { ledgerLineOf, OxbowError, storedEntry } from '@oxbow/sdk/internal';
 import {
   BackupReader, type BackupInput, type BackupReport, type Progress,
 } from '../../../backup/backup-file.js';

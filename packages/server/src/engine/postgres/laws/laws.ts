@@ -2,7 +2,7 @@
  * The rules that every `Database` must keep. Tests run them against PostgreSQL and against the
  * database of the simulation, and `oxbow engine check` runs them against that of an operator.
  */
-import { errorMessage } from '@oxbow/sdk/protocol';
+import { errorMessage } from '@oxbow/sdk/internal';
 import { fenceLaws } from './fences.js';
 import { raceLaws } from './races.js';
 import { spaceLaws } from './spaces.js';

@@ -3,7 +3,7 @@
  * outcomes, and runs several rounds with different head starts.
  */
 import { ok } from 'node:assert';
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import type { Batch, Kept } from '../database.js';
 import { ask, commitOf, memberOf, rowOf, same, type Law, type Trial } from './trial.js';
 

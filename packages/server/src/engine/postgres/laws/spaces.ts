@@ -1,8 +1,7 @@
 /** The laws of reading, the past, tidying up and erasing. */
 import { ok } from 'node:assert';
 import { createHash } from 'node:crypto';
-import { FORM_TABLE } from '@oxbow/sdk/model';
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import { FORM_TABLE, type SpaceId } from '@oxbow/sdk/internal';
 import { ANY_USER, type Deletion } from '../../../space/store/erasure.js';
 import { SERVER_REPLICA } from '../../../space/running/migrate.js';
 import type { NamesFound } from '../../../space/store/state-store.js';

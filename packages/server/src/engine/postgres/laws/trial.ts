@@ -1,6 +1,6 @@
 /** What a law works with: the databases of three nodes, with promises in place of callbacks. */
 import { deepStrictEqual, ok } from 'node:assert';
-import type { ReplicaId, SpaceId } from '@oxbow/sdk/protocol';
+import type { ReplicaId, SpaceId } from '@oxbow/sdk/internal';
 import type {
   Answer, Batch, CommitRecord, Database, Done, Fencing, Lineage, Look, Member, Meta, RowPage,
   RowRecord, Tenure, TermId, Written,

@@ -1,5 +1,5 @@
 /** Adds to the PostgreSQL engine what operators ask of a node: status, commands and backups. */
-import type { OxbowError, SpaceId } from '@oxbow/sdk/protocol';
+import type { OxbowError, SpaceId } from '@oxbow/sdk/internal';
 import type { WholeSnapshot } from '../../../backup/cluster-data.js';
 import type { PastWanted } from '../../../backup/past-state.js';
 import type { Lines, SpaceFigures, SpacePart } from '../../../backup/space-figures.js';

@@ -1,7 +1,7 @@
 /** The options for a server on a database. They are checked before anything is opened. */
 import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { checkClientUrl } from '../../../cluster/node-list.js';
 import { isNodeName } from '../../../cluster/node-name.js';
 import { NodeKeys } from '../../../drivers/node-links/node-keys.js';

@@ -1,5 +1,5 @@
 /** Reads the settings of the database that `oxbow cluster doctor` judges. */
-import { invariant } from '@oxbow/sdk/protocol';
+import { invariant } from '@oxbow/sdk/internal';
 import type { DatabaseActivity, DatabaseCheckup, DatabaseSession } from '../../prepared-engine.js';
 import { Connection } from './connection.js';
 import { failureOf } from './failures.js';

@@ -4,7 +4,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import type { QueryResultRow } from 'pg';
-import { invariant, isSpaceId, OxbowError, type Piece, type SpaceId } from '@oxbow/sdk/protocol';
+import { invariant, isSpaceId, OxbowError, type Piece, type SpaceId } from '@oxbow/sdk/internal';
 import { tell } from '../../../drivers/files/tell.js';
 import { sizeText } from '../../../drivers/process/disk-room.js';
 import { pieceOfName } from '../../../files/chunk-store.js';

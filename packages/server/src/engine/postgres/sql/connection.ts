@@ -7,7 +7,7 @@
  */
 import type { ConnectionOptions } from 'node:tls';
 import type { Client, QueryResultRow } from 'pg';
-import { errorMessage, OxbowError } from '@oxbow/sdk/protocol';
+import { errorMessage, OxbowError } from '@oxbow/sdk/internal';
 import { readPem } from '../../../drivers/settings/settings-file.js';
 import type { Failure } from '../database.js';
 import { databaseError, explained, failureOf, NO_TLS, sqlStateOf } from './failures.js';

@@ -2,7 +2,7 @@
  * Turns the errors of PostgreSQL, PgBouncer, TLS and sockets into errors with a cause and a cure,
  * and decides which of them pass. The original error is not kept: its `detail` may quote rows.
  */
-import { errorMessage, OxbowError } from '@oxbow/sdk/protocol';
+import { errorMessage, OxbowError } from '@oxbow/sdk/internal';
 import type { Failure } from '../database.js';
 import type { DatabaseUrl } from './url.js';
 

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import { chunkStoreLaws, folderOf, promised } from '../../../files/testing/chunk-store-laws.js';
 import type { Look, Written } from '../database.js';
 import { ask, commitOf, EMPTY, rowOf } from '../laws/trial.js';

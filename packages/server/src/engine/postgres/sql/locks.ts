@@ -1,5 +1,5 @@
 /** Keeps the locks of other programs in the database from stopping more than they must. */
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import type { RowRecord } from '../database.js';
 import type { Connection } from './connection.js';
 import { sqlStateOf } from './failures.js';

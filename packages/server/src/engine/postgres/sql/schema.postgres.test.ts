@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { encodeRow } from '@oxbow/sdk/protocol';
+import { encodeRow } from '@oxbow/sdk/internal';
 import { rowOf } from '../laws/trial.js';
 import { query } from '../testing/postgres-server.js';
 import { SharedPostgres } from '../testing/shared-postgres.js';

@@ -3,7 +3,7 @@
  * jsonb refuses U+0000 and lone surrogates, reorders fields and rewrites numbers.
  */
 import { v7 as datedId } from 'uuid';
-import { invariant, OxbowError } from '@oxbow/sdk/protocol';
+import { invariant, OxbowError } from '@oxbow/sdk/internal';
 import { firstHistory } from '../../../space/ledger/history-ids.js';
 import type { Lineage } from '../database.js';
 import type { Connection } from './connection.js';

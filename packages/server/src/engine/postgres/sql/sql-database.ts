@@ -4,8 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import type { QueryResultRow } from 'pg';
-import { FORM_TABLE } from '@oxbow/sdk/model';
-import { invariant, type SpaceId } from '@oxbow/sdk/protocol';
+import { FORM_TABLE, invariant, type SpaceId } from '@oxbow/sdk/internal';
 import { AFTER_MARKS } from '../../../store/records/commit-marks.js';
 import type { Deletion } from '../../../space/store/erasure.js';
 import { withoutUser } from '../batch.js';

@@ -1,7 +1,7 @@
 import { inspect } from 'node:util';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { runs } from '../../../../../../test/chance.js';
 import { readDatabaseUrl, type DatabaseUrl } from './url.js';
 

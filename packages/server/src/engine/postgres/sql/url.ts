@@ -3,7 +3,7 @@
  * knows only one host, and takes a password with `/` or `#` for a part of the address. A piece of a
  * wrong URL may be a piece of its password, so no error quotes the URL.
  */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 
 const SSL_MODES = ['disable', 'allow', 'prefer', 'require', 'verify-ca', 'verify-full'] as const;
 export type SslMode = typeof SSL_MODES[number];

@@ -3,7 +3,7 @@
  * as text would take most of a node's time for a batch. `pg` sends a `Buffer` as it is.
  */
 import { createHash } from 'node:crypto';
-import type { KeyText } from '@oxbow/sdk/protocol';
+import type { KeyText } from '@oxbow/sdk/internal';
 
 const KEY_BYTES_MAX = 1024;
 const KEY_HEAD_BYTES = 992;

@@ -5,7 +5,7 @@
  * Each step takes a random time, so requests overtake each other. A fault can strike between any
  * two steps, and a node that is told of a failure does not learn at which.
  */
-import { OxbowError, type SpaceId } from '@oxbow/sdk/protocol';
+import { OxbowError, type SpaceId } from '@oxbow/sdk/internal';
 import type { Answer, Batch, Database, Done, Lineage, Written } from '../database.js';
 import { MemoryTables, type Undo } from './memory-tables.js';
 

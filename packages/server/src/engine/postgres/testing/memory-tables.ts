@@ -3,8 +3,9 @@
  * is noted in an undo log, so that a standby which is behind can be promoted. Time, locks and
  * faults are in memory-database.ts.
  */
-import { FORM_TABLE } from '@oxbow/sdk/model';
-import { OxbowError, type KeyText, type ReplicaId, type SpaceId } from '@oxbow/sdk/protocol';
+import {
+  FORM_TABLE, OxbowError, type KeyText, type ReplicaId, type SpaceId,
+} from '@oxbow/sdk/internal';
 import type { Deletion } from '../../../space/store/erasure.js';
 import { withoutUser } from '../batch.js';
 import type {

@@ -1,7 +1,7 @@
 /** The real `Database`, as tests of the driver use it. */
 import { inspect } from 'node:util';
 import { expect, onTestFinished, vi } from 'vitest';
-import type { SpaceId } from '@oxbow/sdk/protocol';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import type { Batch, Fencing, Meta, Written } from '../database.js';
 import { ask, commitOf, EMPTY, memberOf, rowOf } from '../laws/trial.js';
 import { failureOf } from '../sql/failures.js';

@@ -1,5 +1,5 @@
 /** Creates the views of an app in its database, all or none. */
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError } from '@oxbow/sdk/internal';
 import { Connection } from '../sql/connection.js';
 import { sqlStateOf } from '../sql/failures.js';
 import { ensureSchema, quoted } from '../sql/schema.js';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import * as z from 'zod';
-import { each, type TableShape } from '@oxbow/sdk/model';
+import { each, type TableShape } from '@oxbow/sdk/internal';
 import { fieldsOf } from './field-types.js';
 
 function found(schema: TableShape['schema']): object {

@@ -3,8 +3,7 @@
  * validate, but many libraries also give a JSON Schema (Standard JSON Schema). Without one, only
  * the names of the key and of the indexed fields are known.
  */
-import type { TableShape } from '@oxbow/sdk/model';
-import { errorMessage } from '@oxbow/sdk/protocol';
+import { errorMessage, type TableShape } from '@oxbow/sdk/internal';
 
 /** `json`: a list, an object, or one of several types. `key`: any type that a key can have. */
 export type FieldType =

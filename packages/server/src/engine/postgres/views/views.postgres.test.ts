@@ -1,7 +1,8 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import * as z from 'zod';
-import { defineApp, mutation, OUTCOME_TABLE, table, unchecked, type AppDefinition } from '@oxbow/sdk/model';
-import { encodeRow, type Row } from '@oxbow/sdk/protocol';
+import {
+  defineApp, encodeRow, mutation, OUTCOME_TABLE, table, unchecked, type AppDefinition, type Row,
+} from '@oxbow/sdk/internal';
 import { memory, openReplica, server as serverAt } from '@oxbow/sdk/node';
 import { silentLogger } from '../../../drivers/process/log.js';
 import { createServer } from '../../../host/create-server.js';

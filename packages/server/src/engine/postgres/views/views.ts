@@ -6,8 +6,7 @@
  * fit, and is null otherwise. Names reach the SQL only through `quoted` and `literal`.
  */
 import { createHash } from 'node:crypto';
-import type { AppDefinition, TableShape } from '@oxbow/sdk/model';
-import { OxbowError } from '@oxbow/sdk/protocol';
+import { OxbowError, type AppDefinition, type TableShape } from '@oxbow/sdk/internal';
 import { quoted } from '../sql/schema.js';
 import { fieldsOf, type FieldType } from './field-types.js';
 

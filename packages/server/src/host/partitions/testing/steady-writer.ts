@@ -2,7 +2,7 @@
  * A client that goes on writing while groups move and nodes are killed. It comes back to another
  * node if it has to, opens its spaces again, and sends each update until it has seen the commit.
  */
-import type { Message, Update } from '@oxbow/sdk/protocol';
+import type { Message, Update } from '@oxbow/sdk/internal';
 import {
   replicaOf, spaceOf, type ClientSide, type TestClient,
 } from '../../../group/testing/test-server.js';

@@ -2,7 +2,7 @@
  * What the simulated clusters of these tests have in common: virtual time, clients, and the links
  * between the nodes. All nodes run in one process.
  */
-import { decodeMessage, type Message } from '@oxbow/sdk/protocol';
+import { decodeMessage, type Message } from '@oxbow/sdk/internal';
 import { nodeChannels } from '../../../cluster/node-links.js';
 import { MemoryNetwork } from '../../../cluster/testing/memory-node-links.js';
 import type { ServerLink, ServerLinkEvents } from '../../../drivers/client-links/server-link.js';
