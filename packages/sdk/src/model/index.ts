@@ -55,7 +55,7 @@ export type { Issue } from './values/schema.js';
 export { table } from './define/table.js';
 export { TableData } from './rows/table-data.js';
 export {
-  keyOfRow, placeOf, placesOf, placeWithin, samePlace, startOf,
+  keyOfRow, indexKeyOf, indexKeysOf, indexKeyWithin, sameIndexKey, startOf,
 } from './rows/table-shape.js';
 export type { IndexShape, Shapes, TableShape } from './rows/table-shape.js';
 export { Tables } from './rows/tables.js';

@@ -23,9 +23,11 @@ export type Want =
 /** If `reverse` is true, the mutation begins at the end of the range. */
 type WantedRange = RangeRead & { readonly reverse: boolean };
 
-/** All rows in a range, by their places in the index. The rows themselves are sent separately. */
+/**
+ * All rows in a range, by their index keys. The rows themselves are sent separately.
+ */
 export interface FoundRange extends RangeRead {
-  readonly hits: readonly (readonly [place: KeyText, key: KeyText])[];
+  readonly hits: readonly (readonly [indexKey: KeyText, key: KeyText])[];
 }
 
 export interface FoundRows {
@@ -98,10 +100,10 @@ export class FetchedRows implements Reader {
       const next = this.#ranges.findLast((range) => range.table === table &&
         range.index === index && (reverse ? hasEnd(range, rest) : isInRange(range, rest.from)));
       if (next === undefined) return this.#miss({ table, index, ...rest, reverse });
-      const hits = next.hits.filter(([place]) => isInRange(rest, place));
-      for (const [place, key] of reverse ? hits.reverse() : hits) {
+      const hits = next.hits.filter(([indexKey]) => isInRange(rest, indexKey));
+      for (const [indexKey, key] of reverse ? hits.reverse() : hits) {
         const row = this.#rows.get(nameOf(table, key)) ?? undefined;
-        if (row !== undefined) yield { place, key, row };
+        if (row !== undefined) yield { indexKey, key, row };
       }
       if (reverse) rest.to = next.from;
       else if (next.to === undefined) return;
@@ -138,18 +140,18 @@ export function find(reader: Reader, wants: readonly Want[]): FoundRows {
     }
     const { table, index, reverse } = want;
     let { from, to } = want;
-    const hits: [place: KeyText, key: KeyText][] = [];
+    const hits: [indexKey: KeyText, key: KeyText][] = [];
     const scan = reader.scan(table, index, want, reverse);
     for (let hit = scan.take(); hit !== undefined; hit = scan.take()) {
       const last = hits.at(-1);
       if (last !== undefined && isFull()) {
         if (reverse) [from] = last;
-        else to = hit.place;
+        else to = hit.indexKey;
         break;
       }
-      hits.push([hit.place, hit.key]);
+      hits.push([hit.indexKey, hit.key]);
       // A multi-entry index has a row many times, and the row is counted only once.
-      if (rows.has(nameOf(table, hit.key))) bytes += hit.place.length + hit.key.length;
+      if (rows.has(nameOf(table, hit.key))) bytes += hit.indexKey.length + hit.key.length;
       add(table, hit.key, hit.row);
     }
     ranges.push({ table, index, from, to, hits: reverse ? hits.reverse() : hits });

@@ -120,7 +120,7 @@ const bugs: readonly CombinedBug[] = [
     breaks: 'the tentative view of … is a replay of its log',
     features: ['ordered lists'],
     faults: { spaces: ['team'], burst: 6 },
-    file: `${sdk}/replica/log/place-order.ts`,
+    file: `${sdk}/replica/log/tentative-index.ts`,
     find: 'this.#listBelow(rank);',
     put: 'this.#listBelow(rank - 1);',
   },

@@ -18,8 +18,8 @@ export const LARGE_SPACE_BUGS: readonly PlantedBug[] = inScene(SMALL_PAGES, [
     what: 'a page stores the marks of whole places, so that lookups skip it',
     breaks: 'an index counts the rows that the table has',
     file: `${sdk}/replica/disk/marks.ts`,
-    find: 'new Set(places.map(firstPart))',
-    put: 'new Set(places)',
+    find: 'new Set(indexKeys.map(firstPart))',
+    put: 'new Set(indexKeys)',
   },
   {
     name: 'borrowed-rows-incomplete',

@@ -11,7 +11,7 @@
 import type { AppDefinition, Tables } from '../../model/index.js';
 import { digestOf, type SpaceWork } from '../../model/run/transact.js';
 import type { KeyText, Row, SpaceId } from '../../protocol/index.js';
-import { isWithin } from '../../replica/log/place.js';
+import { isWithin } from '../../replica/log/index-keys.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
 
 /** The latest run that writes a row. */

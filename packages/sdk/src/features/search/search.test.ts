@@ -123,7 +123,7 @@ describe('ranked', () => {
         return new class extends Hits {
           take(): IndexHit | undefined {
             const hit = hits.take();
-            return hit && { place: hit.place, key: hit.key, row: hit.row };
+            return hit && { indexKey: hit.indexKey, key: hit.key, row: hit.row };
           }
         }();
       },

@@ -7,7 +7,7 @@
 import type { ReadSet } from '../../model/index.js';
 import type { KeyText, Row, UpdateId } from '../../protocol/index.js';
 import type { LogEntry } from '../../replica/log/log.js';
-import { isWithin } from '../../replica/log/place.js';
+import { isWithin } from '../../replica/log/index-keys.js';
 import type { RebaseWatch } from '../../replica/log/layers.js';
 import type { FinalOutcome } from '../../replica/log/receipt.js';
 import type { Touches } from '../../replica/log/touch.js';

@@ -9,7 +9,7 @@ import { OrderedMap, pairsOf } from './ordered-map.js';
 import type { MapCursor, Sleeper } from './ordered-map.js';
 import { ALL, covers, Hits, PARTS_MAX, PRIMARY } from './reader.js';
 import type { IndexHit, Range } from './reader.js';
-import { placeOf, placesOf, placeWithin, samePlace } from './table-shape.js';
+import { indexKeyOf, indexKeysOf, indexKeyWithin, sameIndexKey } from './table-shape.js';
 import type { IndexShape, ListIndex } from './table-shape.js';
 
 interface IndexTree {
@@ -149,56 +149,58 @@ function loadPart(shape: IndexShape, rows: OrderedMap<Row>, range: Range): Index
   for (const leaf of rows.leaves) {
     if (shape.list) {
       for (const [key, row] of pairsOf(leaf)) {
-        for (const place of placesOf(shape, row, key)) hits.push({ place, key, row });
+        for (const indexKey of indexKeysOf(shape, row, key)) hits.push({ indexKey, key, row });
       }
       continue;
     }
     for (const [key, row] of leaf.asleep?.within?.(field, range) ?? pairsOf(leaf)) {
-      const place = placeWithin(shape, range, row, key);
-      if (place === undefined) continue;
+      const indexKey = indexKeyWithin(shape, range, row, key);
+      if (indexKey === undefined) continue;
       // V8 joins a concatenated string only when a char is read. Read one now, which halves the
       // time of the sort.
-      place.charCodeAt(0);
-      hits.push({ place, key, row });
+      indexKey.charCodeAt(0);
+      hits.push({ indexKey, key, row });
     }
   }
-  hits.sort(byPlace);
-  return { range, hits: OrderedMap.load(hits.map(({ place }) => place), hits) };
+  hits.sort(byIndexKey);
+  return { range, hits: OrderedMap.load(hits.map(({ indexKey }) => indexKey), hits) };
 }
 
-const byPlace = (a: IndexHit, b: IndexHit): number => (a.place < b.place ? -1 : 1);
+const byIndexKey = (a: IndexHit, b: IndexHit): number => (a.indexKey < b.indexKey ? -1 : 1);
 
 function moveHit(index: IndexTree, key: KeyText, old: Row | undefined, row: Row): void {
   const { shape, words, parts } = index;
   if (words) return words.write(key, row, old);
-  if (old !== undefined && !samePlace(shape, old, row)) takeHit(index, key, old);
+  if (old !== undefined && !sameIndexKey(shape, old, row)) takeHit(index, key, old);
   for (const { range, hits } of parts) {
     if (shape.list) {
-      for (const place of placesOf(shape, row, key)) hits.set(place, { place, key, row });
+      for (const indexKey of indexKeysOf(shape, row, key)) {
+        hits.set(indexKey, { indexKey, key, row });
+      }
       continue;
     }
-    const place = placeInPart(shape, range, row, key);
-    if (place !== undefined) hits.set(place, { place, key, row });
+    const indexKey = indexKeyInPart(shape, range, row, key);
+    if (indexKey !== undefined) hits.set(indexKey, { indexKey, key, row });
   }
 }
 
 function takeHit({ shape, parts }: IndexTree, key: KeyText, old: Row): void {
   for (const { range, hits } of parts) {
     if (shape.list) {
-      for (const place of placesOf(shape, old, key)) hits.delete(place);
+      for (const indexKey of indexKeysOf(shape, old, key)) hits.delete(indexKey);
       continue;
     }
-    const place = placeInPart(shape, range, old, key);
-    if (place !== undefined) hits.delete(place);
+    const indexKey = indexKeyInPart(shape, range, old, key);
+    if (indexKey !== undefined) hits.delete(indexKey);
   }
 }
 
-const placeInPart = (
+const indexKeyInPart = (
   shape: IndexShape, range: Range, row: Row, key: KeyText,
 ): KeyText | undefined =>
-  range === ALL ? placeOf(shape, row, key) : placeWithin(shape, range, row, key);
+  range === ALL ? indexKeyOf(shape, row, key) : indexKeyWithin(shape, range, row, key);
 
-/** Rows in the order of the table itself, where the place of a row is its primary key. */
+/** Rows in the order of the table itself, where the index key of a row is its primary key. */
 class RowHits extends Hits {
   readonly #cursor: MapCursor<Row>;
 
@@ -211,7 +213,7 @@ class RowHits extends Hits {
     const row = this.#cursor.next();
     if (row === undefined) return undefined;
     const { key } = this.#cursor;
-    return { place: key, key, row };
+    return { indexKey: key, key, row };
   }
 }
 

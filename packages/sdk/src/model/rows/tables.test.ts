@@ -5,7 +5,7 @@ import { defineApp, table } from '../index.js';
 import type { IndexHit, Range } from '../index.js';
 import { keyText } from '../values/key.js';
 import { PRIMARY } from './reader.js';
-import { placeOf } from './table-shape.js';
+import { indexKeyOf } from './table-shape.js';
 import { Tables } from './tables.js';
 import type { Row } from '../../protocol/index.js';
 
@@ -31,15 +31,15 @@ class NaiveTable {
   readonly rows = new Map<string, Row>();
 
   scan(index: string, { from, to }: Range, reverse: boolean): IndexHit[] {
-    const hits = [...this.rows].map(([key, row]) => ({ place: this.#place(index, row, key), key, row }));
-    const found = hits.filter(({ place }) => place >= from && (to === undefined || place < to));
-    found.sort((a, b) => (a.place < b.place ? -1 : 1));
+    const hits = [...this.rows].map(([key, row]) => ({ indexKey: this.#indexKey(index, row, key), key, row }));
+    const found = hits.filter(({ indexKey }) => indexKey >= from && (to === undefined || indexKey < to));
+    found.sort((a, b) => (a.indexKey < b.indexKey ? -1 : 1));
     return reverse ? found.reverse() : found;
   }
 
-  #place(index: string, row: Row, key: string): string {
+  #indexKey(index: string, row: Row, key: string): string {
     const found = shape?.indexes.find(({ name }) => name === index);
-    return found === undefined ? key : placeOf(found, row, key);
+    return found === undefined ? key : indexKeyOf(found, row, key);
   }
 }
 
@@ -53,7 +53,7 @@ const anyItem: fc.Arbitrary<Item> = fc.record(
 );
 const anyBound = fc.oneof(
   anyItem.map(({ id }) => keyText(id)),
-  anyItem.map((item) => placeOf({ name: '', fields: ['room', 'start'] }, { ...item }, '')),
+  anyItem.map((item) => indexKeyOf({ name: '', fields: ['room', 'start'] }, { ...item }, '')),
   fc.constantFrom('', 'blue', 'red\u0001'),
 );
 const anyStep = fc.oneof(

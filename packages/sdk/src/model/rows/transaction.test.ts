@@ -5,7 +5,7 @@ import type { ReadSet, TableTx } from '../index.js';
 import { keyText } from '../values/key.js';
 import * as modelLimits from '../values/limits.js';
 import { PRIMARY } from './reader.js';
-import { placeOf } from './table-shape.js';
+import { indexKeyOf } from './table-shape.js';
 import { app, begin, CALL, REPLICA, tablesOf } from '../testing/item-app.js';
 import type { AppTx, Item } from '../testing/item-app.js';
 import type { Tables } from './tables.js';
@@ -73,8 +73,8 @@ function meets(reads: ReadSet, id: number, row: Row | undefined): boolean {
   if (row === undefined) return false;
   const index = app.shapes.get('item')?.indexes[0];
   return reads.ranges.some(({ index: name, from, to }) => {
-    const place = name === PRIMARY || index === undefined ? key : placeOf(index, row, key);
-    return place >= from && (to === undefined || place < to);
+    const indexKey = name === PRIMARY || index === undefined ? key : indexKeyOf(index, row, key);
+    return indexKey >= from && (to === undefined || indexKey < to);
   });
 }
 

@@ -19,7 +19,9 @@ export function withRows(app: Shapes, base: Reader, rows: readonly Effect[]): Re
       let other = others.take();
       for (const hit of base.scan(table, index, range, reverse)) {
         if (replaced.has(`${table} ${hit.key}`)) continue;
-        for (; other && (other.place < hit.place) !== reverse; other = others.take()) yield other;
+        for (; other && (other.indexKey < hit.indexKey) !== reverse; other = others.take()) {
+          yield other;
+        }
         yield hit;
       }
       for (; other; other = others.take()) yield other;

@@ -161,7 +161,7 @@ describe('key text', () => {
 describe('index key', () => {
   const anyParts = fc.array(anyKey, { maxLength: 3 });
   /** The index key of a row whose indexed fields hold these values. */
-  const placeOf = (values: readonly unknown[], key: string): string =>
+  const indexKeyOf = (values: readonly unknown[], key: string): string =>
     indexKey(Object.keys(values), { ...values }, key);
 
   it('sorts by its parts, one after the other', async () => {
@@ -174,7 +174,7 @@ describe('index key', () => {
         const left = [...a, keyOfA];
         const right = [...b, keyOfB];
         const expected = left.map((part, i) => sign(compareKeys(part, right[i] ?? null)));
-        expect(compareTexts(placeOf(a, keyText(keyOfA)), placeOf(b, keyText(keyOfB)))).toBe(
+        expect(compareTexts(indexKeyOf(a, keyText(keyOfA)), indexKeyOf(b, keyText(keyOfB)))).toBe(
           expected.find((difference) => difference !== 0) ?? 0,
         );
       }),
@@ -185,14 +185,14 @@ describe('index key', () => {
   it('lies in the range of a prefix exactly if it begins with its parts', async () => {
     await fc.assert(
       fc.property(anyParts, anyKey, anyParts, (parts, key, prefix) => {
-        const place = placeOf(parts, keyText(key));
+        const indexKey = indexKeyOf(parts, keyText(key));
         const from = prefixText(prefix);
         const all = [...parts, key];
         const begins =
           prefix.length <= all.length &&
           prefix.every((part, i) => compareKeys(part, all[i] ?? null) === 0);
         if (prefix.length === 0) return;
-        expect(place >= from && place < afterPrefix(from)).toBe(begins);
+        expect(indexKey >= from && indexKey < afterPrefix(from)).toBe(begins);
       }),
       { numRuns: runs(5000) },
     );
@@ -200,7 +200,7 @@ describe('index key', () => {
 
   it('has null in place of a value that is missing or cannot be a key', () => {
     for (const value of [undefined, {}, NaN]) {
-      expect(placeOf([value, 1], 'k')).toBe(placeOf([null, 1], 'k'));
+      expect(indexKeyOf([value, 1], 'k')).toBe(indexKeyOf([null, 1], 'k'));
     }
   });
 });

@@ -98,9 +98,9 @@ export function prefixText(parts: readonly Value[]): KeyText {
 }
 
 /**
- * A row's place in an index: its indexed values, then its primary key, which makes the place
- * unique. Never fails, because rows that other versions of the app wrote need a place, too: a value
- * that cannot be a key counts as null.
+ * A row's key in an index: its indexed values, then its primary key, which makes the index
+ * key unique. Never fails, because rows that other versions of the app wrote need an index key,
+ * too: a value that cannot be a key counts as null.
  */
 export function indexKey(fields: readonly string[], row: Row, primaryKey: KeyText): KeyText {
   let text = '';
@@ -138,7 +138,7 @@ export function startBounds(parts: readonly Value[]): [from: KeyText, to: KeyTex
 }
 
 /** The smallest text above this one. */
-export const afterPlace = (place: KeyText): KeyText => place + SEPARATOR;
+export const afterIndexKey = (indexKey: KeyText): KeyText => indexKey + SEPARATOR;
 
 /** For sorting lists by key text. */
 export function compareTexts(a: KeyText, b: KeyText): number {

@@ -1,4 +1,4 @@
-/** Reads a range of places from several blocks, and merges them into the order of the index. */
+/** Reads a range of index keys from several blocks, and merges them into the order of the index. */
 import type { KeyText, Row } from '../../protocol/index.js';
 import { Hits } from '../rows/reader.js';
 import type { IndexHit, Range } from '../rows/reader.js';
@@ -12,7 +12,7 @@ export interface BlockWithRows {
 
 /** A hit that knows its block, so that a filter or a ranking need not split its row again. */
 export class BlockHit implements IndexHit {
-  readonly place: KeyText;
+  readonly indexKey: KeyText;
   readonly key: KeyText;
   readonly row: Row;
   readonly #block: Block;
@@ -23,7 +23,7 @@ export class BlockHit implements IndexHit {
     this.#block = block;
     this.#posting = posting;
     this.#termChars = term.length;
-    this.place = term + tail;
+    this.indexKey = term + tail;
     this.key = block.keys[this.rowNumber] ?? '';
     this.row = row;
   }
@@ -46,7 +46,7 @@ export class BlockHit implements IndexHit {
     return this.#block.wordCounts[this.rowNumber] ?? 0;
   }
 
-  /** Where the word ends in `place`. */
+  /** Where the word ends in `indexKey`. */
   get wordEnd(): number {
     return this.#termChars - 1;
   }

@@ -2,15 +2,16 @@
  * An inverted index over a few hundred rows, which never changes after it is built. It has a sorted
  * list of terms, and for each term a posting list: the numbers of the rows that have the term.
  *
- *     place in the index  =  term (head, word, separator)  +  tail
+ *     index key  =  term (head, word, separator)  +  tail
  *
  * The head consists of the fields before `words()`, and the tail of the fields after it and the
  * primary key. Rows are numbered in the order of their tails, so the postings are in the order of
- * their places. A posting takes three bytes, where an object with its place would take a hundred.
+ * their index keys. A posting takes three bytes, where an object with its index key would take a
+ * hundred.
  */
 import type { KeyText, Row } from '../../protocol/index.js';
 import { firstAtOrAfter } from '../rows/ordered-map.js';
-import { afterPlace } from '../values/key.js';
+import { afterIndexKey } from '../values/key.js';
 import type { FoundWords, Term } from './found-words.js';
 import { COUNT_MAX, type WordShape } from './texts.js';
 
@@ -68,7 +69,7 @@ export class Block {
         this.starts[words.length] = postings += term.rowCount;
       }
     });
-    this.#words = [...words, ''].join(afterPlace(''));
+    this.#words = [...words, ''].join(afterIndexKey(''));
 
     this.rowNumbers = new Uint16Array(postings);
     this.counts = new Uint8Array(postings);
@@ -89,17 +90,19 @@ export class Block {
     return headNumber === undefined ? word : (this.#heads[headNumber] ?? '') + word;
   }
 
-  /** Finds the first posting whose place is not below `place`. Undefined stands for the end. */
-  seek(place: KeyText | undefined): Position {
+  /**
+   * Finds the first posting whose index key is not below `indexKey`. Undefined stands for the end.
+   */
+  seek(indexKey: KeyText | undefined): Position {
     const { starts, rowNumbers, tails } = this;
     const termCount = starts.length - 1;
-    if (place === undefined) return [rowNumbers.length, termCount];
-    const next = firstThatIs(0, termCount, (at) => this.term(at) > place);
+    if (indexKey === undefined) return [rowNumbers.length, termCount];
+    const next = firstThatIs(0, termCount, (at) => this.term(at) > indexKey);
     const end = starts[next] ?? 0;
-    // No term begins another one, so only the last term before `next` can begin the place.
+    // No term begins another one, so only the last term before `next` can begin the index key.
     const term = next === 0 ? undefined : this.term(next - 1);
-    if (term === undefined || !place.startsWith(term)) return [end, next];
-    const rowNumber = firstAtOrAfter(tails, place.slice(term.length));
+    if (term === undefined || !indexKey.startsWith(term)) return [end, next];
+    const rowNumber = firstAtOrAfter(tails, indexKey.slice(term.length));
     const isReached = (posting: number): boolean => (rowNumbers[posting] ?? 0) >= rowNumber;
     return [firstThatIs(starts[next - 1] ?? 0, end, isReached), next - 1];
   }

@@ -12,7 +12,7 @@ import { BLOCK_CHARS, Slice } from './word-index.js';
 
 interface Note { readonly id: string; readonly site: string | null; readonly rank: number; readonly title: string; readonly tags?: string[] }
 
-/** The obvious `words()`: a sorted map of all places, and a filter that splits each row. */
+/** The obvious `words()`: a sorted map of all index keys, and a filter that splits each row. */
 function plainWords<F extends string>(...fields: [F, ...F[]]): ReturnType<typeof words<F>> {
   const entries = (row: Row): string[] =>
     wordsByRules(fields.flatMap((field): Value => row[field]).filter((text) => typeof text === 'string').join('\n'));
@@ -61,7 +61,7 @@ test('the table for Latin, Greek and Cyrillic gives the same words as the regula
   for (const text of [...texts, 'Слово, Éa '.repeat(1_000)]) expect(wordsByRules(text)).toEqual(formerWordsOf(text));
 });
 
-test.each([1, 2, 3, 4])('the index gives the hits, order, steps and read sets of a sorted map of all places (seed %i)', (seed) => {
+test.each([1, 2, 3, 4])('the index gives the hits, order, steps and read sets of a sorted map of all indexKeys (seed %i)', (seed) => {
   const { below, pick, text } = drawing(seed);
   // An index of the tags fills a block with a few dozen rows, because they are padded.
   const padding = ' '.repeat(BLOCK_CHARS / 12);
@@ -101,8 +101,8 @@ test.each([1, 2, 3, 4])('the index gives the hits, order, steps and read sets of
     const [isReversed, limit, isUpdate] = [below(2) === 0, pick(1, 5, Infinity), below(2) === 0];
     const own = below(3) === 0 ? draw(someKey()) : undefined;
     for (const pair of [present, cloned]) {
-      const places = Array.from(pair[0]?.tables.scan('note', index, ALL, false) ?? [], ({ place }) => place);
-      const range: Range = { from: pick('', ...places), to: pick(undefined, pick(...places), `${pick(...places)}\0`) };
+      const indexKeys = Array.from(pair[0]?.tables.scan('note', index, ALL, false) ?? [], ({ indexKey }) => indexKey);
+      const range: Range = { from: pick('', ...indexKeys), to: pick(undefined, pick(...indexKeys), `${pick(...indexKeys)}\0`) };
       const [expected, actual] = pair.map(({ app, tables }) => {
         const call = { update: { id: { replica: 'r' as never, seq: 1 }, at: 0 }, user: null };
         const transaction = new Transaction(tables, isUpdate ? call : undefined, false);
@@ -110,7 +110,7 @@ test.each([1, 2, 3, 4])('the index gives the hits, order, steps and read sets of
         const { note } = new app.Tx(transaction) as unknown as Tx<typeof app>;
         if (own !== undefined) note.put(own as never);
         const scan = index === 'all' ? note.index('all').search(typed) : note.index('inSite').search(site, typed);
-        const line = ({ place, key, row }: IndexHit): string => `${place} ${key} ${String(row['round'])}`;
+        const line = ({ indexKey, key, row }: IndexHit): string => `${indexKey} ${key} ${String(row['round'])}`;
         return {
           rows: (isReversed ? scan.reverse() : scan).limit(limit).all().map((row) => [row.id, Object(row).round]),
           steps: transaction.steps,
@@ -125,7 +125,7 @@ test.each([1, 2, 3, 4])('the index gives the hits, order, steps and read sets of
   expect(rowsFound).toBeGreaterThan(200);
 });
 
-test('a committed row with too many words is found as in a sorted map of all places', () => {
+test('a committed row with too many words is found as in a sorted map of all index keys', () => {
   const title = `${Array.from({ length: modelLimits.wordsPerRowMax }, (_, at) => `word${at}`).join(' ')} last`;
   const [expected, actual] = apps.map((app) => {
     const tables = new Tables(app);
@@ -183,6 +183,6 @@ test('a scan that is stopped while it builds leaves the index intact', () => {
 test('words with equal hashes, and equal words under other fields, stay apart', () => {
   const tables = new Tables(apps[1]);
   tables.load('note', [['a', { id: 'a', site: 's', title: 'an C0 An' }], ['b', { id: 'b', site: 't', title: 'c0' }]]);
-  expect(Array.from(tables.scan('note', 'inSite', ALL, false), ({ place }) => place.split('\0', 2).join(' ')))
+  expect(Array.from(tables.scan('note', 'inSite', ALL, false), ({ indexKey }) => indexKey.split('\0', 2).join(' ')))
     .toEqual(['s an', 's c0', 't c0']);
 });

@@ -1,7 +1,7 @@
 /**
  * The index behind `words()`. It gives the same hits in the same order as a sorted map of all
- * places would, in a fifteenth of the memory. The rows are kept in blocks (block.ts) that are small
- * enough to be built without freezing a page. Because a block never changes, a changed row is
+ * index keys would, in a fifteenth of the memory. The rows are kept in blocks (block.ts) that are
+ * small enough to be built without freezing a page. Because a block never changes, a changed row is
  * struck out of it and waits for the next scan, which puts all waiting rows into a new block. Small
  * blocks are joined on the way, so that there are never many of them (Bentley and Saxe 1980).
  *
@@ -12,9 +12,9 @@ import type { KeyText, Row } from '../../protocol/index.js';
 import { firstAtOrAfter } from '../rows/ordered-map.js';
 import type { OrderedMap } from '../rows/ordered-map.js';
 import type { Hits, Range } from '../rows/reader.js';
-import { samePlace } from '../rows/table-shape.js';
+import { sameIndexKey } from '../rows/table-shape.js';
 import type { ListIndex } from '../rows/table-shape.js';
-import { afterPlace, indexKey } from '../values/key.js';
+import { afterIndexKey, indexKey } from '../values/key.js';
 import { BlockHits, UnorderedHits, type BlockWithRows } from './block-hits.js';
 import { Block, type BlockRow } from './block.js';
 import { FoundWords } from './found-words.js';
@@ -86,7 +86,7 @@ export class WordIndex implements ListIndex {
     if (old !== undefined && state.waiting.delete(key)) {
       state.waitingChars -= this.#sizeOf(old);
     } else if (old !== undefined) {
-      const hasSameWords = row !== undefined && samePlace(this.#shape, old, row);
+      const hasSameWords = row !== undefined && sameIndexKey(this.#shape, old, row);
       this.#replace(key, old, hasSameWords ? row : undefined);
       if (hasSameWords) return;
     }
@@ -184,7 +184,7 @@ export class WordIndex implements ListIndex {
       chars += size;
       work += size || ROW_CHARS;
     }
-    const next = work < BLOCK_CHARS ? undefined : afterPlace(cursor.key);
+    const next = work < BLOCK_CHARS ? undefined : afterIndexKey(cursor.key);
     yield work - chars;
     const added = rows.length === 0 ? [] : [yield* this.#blockOf(rows, chars)];
     this.#state = { ...state, blocks: [...state.blocks, ...added], next };

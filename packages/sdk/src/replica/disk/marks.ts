@@ -10,8 +10,8 @@ import type { KeyText } from '../../protocol/index.js';
 /** Names the marks among a page's orders. If `markOf` ever changes, this name must change too. */
 export const marksName = (order: string): string => `#${order}`;
 
-export const marksOf = (places: readonly KeyText[]): string =>
-  Array.from(new Set(places.map(firstPart)), markOf).join('');
+export const marksOf = (indexKeys: readonly KeyText[]): string =>
+  Array.from(new Set(indexKeys.map(firstPart)), markOf).join('');
 
 /** Returns undefined if the range can contain several values of the first field. */
 export function markOfRange({ from, to }: Range): string | undefined {
@@ -19,7 +19,7 @@ export function markOfRange({ from, to }: Range): string | undefined {
   return to === undefined || to > afterPrefix(part) ? undefined : markOf(part);
 }
 
-const firstPart = (place: KeyText): KeyText => place.slice(0, place.indexOf('\0') >>> 0);
+const firstPart = (indexKey: KeyText): KeyText => indexKey.slice(0, indexKey.indexOf('\0') >>> 0);
 
 function markOf(part: KeyText): string {
   let hash = 0x811c9dc5;

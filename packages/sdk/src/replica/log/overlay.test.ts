@@ -6,7 +6,7 @@
 import * as fc from 'fast-check';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { runs } from '../../../../../test/chance.js';
-import { ALL, keyText, placeOf, prefixText, Tables } from '../../model/index.js';
+import { ALL, keyText, indexKeyOf, prefixText, Tables } from '../../model/index.js';
 import type { Hits } from '../../model/index.js';
 import { app } from '../../model/testing/item-app.js';
 import type { ReplicaId, Row } from '../../protocol/index.js';
@@ -86,10 +86,10 @@ test('an update in the middle of the log finds only rows that earlier updates ha
         const row = versions.get(Math.max(...below));
         return row ? [row] : [];
       });
-      const placed = seen.map((row) => ({ row, place: placeOf(SLOT, row, keyText(row['id'])) }));
-      const truth = placed
-        .filter(({ place }) => place >= range.from && (range.to === undefined || place < range.to))
-        .sort((a, b) => (a.place < b.place ? -1 : 1))
+      const keyed = seen.map((row) => ({ row, indexKey: indexKeyOf(SLOT, row, keyText(row['id'])) }));
+      const truth = keyed
+        .filter(({ indexKey }) => indexKey >= range.from && (range.to === undefined || indexKey < range.to))
+        .sort((a, b) => (a.indexKey < b.indexKey ? -1 : 1))
         .map(({ row }) => row['id']);
       const hits = overlay.readerAt(step.rank).scan('item', 'bySlot', range, step.reverse);
       expect(idsOf(hits)).toEqual(step.reverse ? truth.reverse() : truth);
@@ -112,15 +112,17 @@ test('a query that runs while another query is still reading does not change wha
   expect([first, ...idsOf(outer)]).toEqual([4, 5, 6, 7]);
 });
 
-/** Many updates move one row. Counts how often its place is computed, and how often it is read. */
+/**
+ * Many updates move one row. Counts how often its index key is computed, and how often it is read.
+ */
 function dragged(moves: number) {
   const log = entries(moves);
   const overlay = new Overlay(app, () => new Tables(app));
   const looks = vi.spyOn(TentativeRow.prototype, 'below');
   onTestFinished(() => { looks.mockRestore(); });
-  const work = { places: 0, looks };
+  const work = { indexKeys: 0, looks };
   const move = (entry: LogEntry, start: number): void => {
-    const row = { id: 1, start, get room() { work.places += 1; return 'Ada'; } };
+    const row = { id: 1, start, get room() { work.indexKeys += 1; return 'Ada'; } };
     overlay.put({ table: 'item', key: keyText(1), row }, entry);
   };
   return { log, overlay, work, move };
@@ -132,7 +134,7 @@ test('the first query after a row was changed many times does not look at each o
   const { log, overlay, work, move } = dragged(MOVES);
   for (const entry of log) move(entry, entry.rank);
   expect(idsOf(overlay.top.scan('item', 'bySlot', ALL, false))).toEqual([1]);
-  expect(work.places).toBeLessThan(5);
+  expect(work.indexKeys).toBeLessThan(5);
   expect(work.looks.mock.calls.length).toBeLessThan(5);
 });
 
@@ -142,7 +144,7 @@ test('a query does not get slower when a row that it finds was changed many time
     move(entry, entry.rank);
     expect(idsOf(overlay.top.scan('item', 'bySlot', ALL, false))).toEqual([1]);
   }
-  expect(work.places).toBeLessThan(5 * MOVES);
+  expect(work.indexKeys).toBeLessThan(5 * MOVES);
   expect(work.looks.mock.calls.length).toBeLessThan(100 * MOVES);
 });
 
@@ -155,5 +157,5 @@ test('when many updates run again, their scans do not look at every former versi
     expect(idsOf(overlay.readerAt(entry.rank).scan('item', 'bySlot', range, false))).toEqual([]);
     move(entry, entry.rank + 0.5);
   }
-  expect(work.places).toBeLessThan(20 * MOVES);
+  expect(work.indexKeys).toBeLessThan(20 * MOVES);
 });

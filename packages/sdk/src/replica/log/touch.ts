@@ -6,14 +6,14 @@
  * it can tell exactly whether an update at any position of the log sees another row than before.
  *
  * To check a range, the touched rows are compared with it one by one. After several such checks, a
- * sorted list is created of the places where the touched rows were and are in the index. Then a
+ * sorted list is created of the index keys where the touched rows were and are in the index. Then a
  * range without touched rows costs only one binary search.
  */
 import { compareTexts } from '../../model/index.js';
 import type { RangeRead, Reader, ReadSet, Shapes } from '../../model/index.js';
 import type { KeyText, Row } from '../../protocol/index.js';
 import type { Overlay } from './overlay.js';
-import { isWithin, placesIn } from './place.js';
+import { isWithin, indexKeysIn } from './index-keys.js';
 import type { TentativeRow, Version } from './version.js';
 import { seek } from '../primitives/seek.js';
 
@@ -41,18 +41,21 @@ export interface Touch {
   readonly old: TentativeRow | undefined;
 }
 
-/** A touched row, and a place that it had or has in an index. */
-interface Placed {
-  readonly place: KeyText;
+/** A touched row, and an index key that it had or has in an index. */
+interface KeyedTouch {
+  readonly indexKey: KeyText;
   readonly touch: Touch;
 }
 
-/** The places of touched rows in one index. */
-interface IndexPlaces {
+/** The index keys of touched rows in one index. */
+interface TouchedIndex {
   /** How many ranges were checked in this index while it had no sorted list. */
   asks: number;
-  /** Sorted by place. Created after several checks. From then on, each new place is added to it. */
-  list: Placed[] | undefined;
+  /**
+   * Sorted by index key. Created after several checks. From then on, each new index key is added to
+   * it.
+   */
+  list: KeyedTouch[] | undefined;
 }
 
 /**
@@ -66,8 +69,8 @@ export class Touches {
   readonly #base: Reader;
   readonly #overlay: Overlay;
   readonly #byTable = new Map<string, Map<KeyText, Touch>>();
-  /** The places of the touched rows, by table and index. */
-  readonly #places = new Map<string, Map<string, IndexPlaces>>();
+  /** The index keys of the touched rows, by table and index. */
+  readonly #indexKeys = new Map<string, Map<string, TouchedIndex>>();
 
   constructor(shapes: Shapes, base: Reader, overlay: Overlay) {
     this.#shapes = shapes;
@@ -105,19 +108,21 @@ export class Touches {
     const old = this.#overlay.written(table, key)?.copy();
     const touch = { table, key, oldBase, base: oldBase, old };
     touches.set(key, touch);
-    if (this.#places.size > 0) this.#list(touch);
+    if (this.#indexKeys.size > 0) this.#list(touch);
     return touch;
   }
 
   /**
-   * Must be called when an update that ran again has written the row. Adds the row's new places to
-   * the sorted lists.
+   * Must be called when an update that ran again has written the row. Adds the row's new index keys
+   * to the sorted lists.
    */
   wrote(touch: Touch, row: Row | null): void {
-    if (row === null || this.#places.size === 0) return;
-    for (const [index, { list }] of this.#places.get(touch.table) ?? []) {
+    if (row === null || this.#indexKeys.size === 0) return;
+    for (const [index, { list }] of this.#indexKeys.get(touch.table) ?? []) {
       if (list === undefined) continue;
-      for (const place of this.#placesIn(touch, index, row)) insertPlace(list, { place, touch });
+      for (const indexKey of this.#indexKeysIn(touch, index, row)) {
+        insertIndexKey(list, { indexKey, touch });
+      }
     }
   }
 
@@ -170,7 +175,7 @@ export class Touches {
     const { to } = range;
     for (let i = firstAtOrAfter(list, range.from); i < list.length; i++) {
       const at = list[i];
-      if (at === undefined || (to !== undefined && at.place >= to)) return false;
+      if (at === undefined || (to !== undefined && at.indexKey >= to)) return false;
       if (this.#isSeen(at.touch, range, rank)) return true;
     }
     return false;
@@ -214,67 +219,69 @@ export class Touches {
   }
 
   /**
-   * The sorted places in that index. Undefined while only few ranges were checked, because sorting
-   * would cost more than it saves.
+   * The sorted index keys in that index. Undefined while only few ranges were checked, because
+   * sorting would cost more than it saves.
    */
-  #listOf(table: string, index: string): Placed[] | undefined {
-    let byIndex = this.#places.get(table);
+  #listOf(table: string, index: string): KeyedTouch[] | undefined {
+    let byIndex = this.#indexKeys.get(table);
     if (byIndex === undefined) {
       byIndex = new Map();
-      this.#places.set(table, byIndex);
+      this.#indexKeys.set(table, byIndex);
     }
-    let places = byIndex.get(index);
-    if (places === undefined) {
-      places = { asks: 0, list: undefined };
-      byIndex.set(index, places);
+    let indexKeys = byIndex.get(index);
+    if (indexKeys === undefined) {
+      indexKeys = { asks: 0, list: undefined };
+      byIndex.set(index, indexKeys);
     }
-    places.asks += 1;
-    if (places.asks <= ASKS_UNSORTED_MAX) return undefined;
-    return (places.list ??= this.#sorted(table, index));
+    indexKeys.asks += 1;
+    if (indexKeys.asks <= ASKS_UNSORTED_MAX) return undefined;
+    return (indexKeys.list ??= this.#sorted(table, index));
   }
 
-  #sorted(table: string, index: string): Placed[] {
-    const placed: Placed[] = [];
+  #sorted(table: string, index: string): KeyedTouch[] {
+    const keyed: KeyedTouch[] = [];
     for (const touch of this.#byTable.get(table)?.values() ?? []) {
-      for (const place of this.#placesOf(touch, index)) placed.push({ place, touch });
+      for (const indexKey of this.#indexKeysOf(touch, index)) keyed.push({ indexKey, touch });
     }
-    return placed.sort((a, b) => compareTexts(a.place, b.place));
+    return keyed.sort((a, b) => compareTexts(a.indexKey, b.indexKey));
   }
 
-  /** Adds the places of a touched row to the sorted lists that exist already. */
+  /** Adds the index keys of a touched row to the sorted lists that exist already. */
   #list(touch: Touch): void {
-    for (const [index, { list }] of this.#places.get(touch.table) ?? []) {
+    for (const [index, { list }] of this.#indexKeys.get(touch.table) ?? []) {
       if (list === undefined) continue;
-      for (const place of this.#placesOf(touch, index)) insertPlace(list, { place, touch });
+      for (const indexKey of this.#indexKeysOf(touch, index)) {
+        insertIndexKey(list, { indexKey, touch });
+      }
     }
   }
 
-  /** Every place in the index that a version of the row had before the batch, or has now. */
-  #placesOf(touch: Touch, index: string): Set<KeyText> {
+  /** Every index key that a version of the row had before the batch, or has now. */
+  #indexKeysOf(touch: Touch, index: string): Set<KeyText> {
     const { table, key, oldBase, base, old } = touch;
-    const places = new Set<KeyText>();
+    const indexKeys = new Set<KeyText>();
     const add = (row: Row | null | undefined): void => {
-      if (row) for (const place of this.#placesIn(touch, index, row)) places.add(place);
+      if (row) for (const indexKey of this.#indexKeysIn(touch, index, row)) indexKeys.add(indexKey);
     };
     add(oldBase);
     add(base);
     for (const { row } of old?.versions ?? []) add(row);
     for (const { row } of this.#overlay.written(table, key)?.versions ?? []) add(row);
-    return places;
+    return indexKeys;
   }
 
-  #placesIn({ table, key }: Touch, index: string, row: Row): KeyText[] {
-    return placesIn(this.#shapes, { table, index }, row, key);
+  #indexKeysIn({ table, key }: Touch, index: string, row: Row): KeyText[] {
+    return indexKeysIn(this.#shapes, { table, index }, row, key);
   }
 }
 
-const firstAtOrAfter = (placed: readonly Placed[], place: KeyText): number =>
-  seek(placed.length, (at) => (placed[at]?.place ?? place) < place);
+const firstAtOrAfter = (keyed: readonly KeyedTouch[], indexKey: KeyText): number =>
+  seek(keyed.length, (at) => (keyed[at]?.indexKey ?? indexKey) < indexKey);
 
-function insertPlace(placed: Placed[], added: Placed): void {
-  const at = firstAtOrAfter(placed, added.place);
-  for (let i = at; placed[i]?.place === added.place; i++) {
-    if (placed[i]?.touch === added.touch) return;
+function insertIndexKey(keyed: KeyedTouch[], added: KeyedTouch): void {
+  const at = firstAtOrAfter(keyed, added.indexKey);
+  for (let i = at; keyed[i]?.indexKey === added.indexKey; i++) {
+    if (keyed[i]?.touch === added.touch) return;
   }
-  placed.splice(at, 0, added);
+  keyed.splice(at, 0, added);
 }

@@ -10,7 +10,7 @@ import { obstaclesMax } from '../../protocol/data/limits.js';
 import type { Effect, Row, UpdateId } from '../../protocol/index.js';
 import type { RecentLog } from '../log/recent-log.js';
 import type { LogEntry } from '../log/log.js';
-import { placesIn } from '../log/place.js';
+import { indexKeysIn } from '../log/index-keys.js';
 import type { Obstacle } from './conflict.js';
 
 export class Causes {
@@ -84,8 +84,8 @@ interface Use {
   readonly needed?: readonly UpdateId[] | undefined;
 }
 
-/** The writers at each place of an index, for the first `count` rows that were added. */
-interface Places {
+/** The writers at each key of an index, for the first `count` rows that were added. */
+interface IndexWriters {
   readonly writers: OrderedMap<number[]>;
   count: number;
 }
@@ -97,7 +97,7 @@ class Writes<W> {
   readonly #rows: (Effect & { readonly writer: number })[] = [];
   readonly #byId = new Map<string, number[]>();
   readonly #byKey = new Map<string, number[]>();
-  readonly #byIndex = new Map<string, Places>();
+  readonly #byIndex = new Map<string, IndexWriters>();
   /** The written keys of all tables. */
   readonly #keys = new Set<string>();
 
@@ -146,24 +146,24 @@ class Writes<W> {
       for (const key of keys) meet(this.#byKey.get(nameOf(table, key)));
     }
     for (const { table, index, from, to } of reads.ranges) {
-      const cursor = this.#placesOf(table, index).cursor(from, to);
+      const cursor = this.#indexKeysOf(table, index).cursor(from, to);
       for (let at = cursor.next(); at !== undefined; at = cursor.next()) meet(at);
     }
     return [...found].sort(([a], [b]) => a - b).slice(0, obstaclesMax).map(([, writer]) => writer);
   }
 
-  #placesOf(table: string, index: string): OrderedMap<number[]> {
+  #indexKeysOf(table: string, index: string): OrderedMap<number[]> {
     const name = nameOf(table, index);
-    const places = this.#byIndex.get(name) ?? { writers: new OrderedMap(), count: 0 };
-    this.#byIndex.set(name, places);
-    for (const { table: its, key, row, writer } of this.#rows.slice(places.count)) {
+    const indexKeys = this.#byIndex.get(name) ?? { writers: new OrderedMap(), count: 0 };
+    this.#byIndex.set(name, indexKeys);
+    for (const { table: its, key, row, writer } of this.#rows.slice(indexKeys.count)) {
       if (its !== table || row === null) continue;
-      for (const place of placesIn(this.#shapes, { table, index }, row, key)) {
-        append(places.writers, place, writer);
+      for (const indexKey of indexKeysIn(this.#shapes, { table, index }, row, key)) {
+        append(indexKeys.writers, indexKey, writer);
       }
     }
-    places.count = this.#rows.length;
-    return places.writers;
+    indexKeys.count = this.#rows.length;
+    return indexKeys.writers;
   }
 }
 

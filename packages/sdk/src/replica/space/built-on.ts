@@ -12,7 +12,7 @@ import { needsMax } from '../../protocol/data/limits.js';
 import type { Effect, Needs, ReplicaId, UpdateId } from '../../protocol/index.js';
 import { originOf } from '../identity/naming.js';
 import type { LogEntry } from '../log/log.js';
-import { isWithin } from '../log/place.js';
+import { isWithin } from '../log/index-keys.js';
 import type { Layers } from '../log/layers.js';
 import type { TentativeRow } from '../log/version.js';
 

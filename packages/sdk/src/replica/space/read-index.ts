@@ -1,8 +1,8 @@
 /**
  * Finds the live queries that a change of rows affects. Comparing each change with each query takes
  * quadratic time when a grid has a query for each row and the user edits all rows. So ranges are
- * filed under the text with which both their ends begin: every place in a range begins with it,
- * too, and a change looks only under the beginnings of its own places.
+ * filed under the text with which both their ends begin: every index key in a range begins with it,
+ * too, and a change looks only under the beginnings of its own index keys.
  *
  * Filing would be wasted on a query that the next keystroke affects anyway. So a query is first
  * compared directly, and is filed once that has cost about as much as filing it.
@@ -11,7 +11,7 @@ import { isInRange, PRIMARY } from '../../model/index.js';
 import type { RangeRead, ReadSet, Shapes } from '../../model/index.js';
 import type { KeyText } from '../../protocol/index.js';
 import type { RowChange } from '../log/overlay.js';
-import { isWithin, placesIn } from '../log/place.js';
+import { isWithin, indexKeysIn } from '../log/index-keys.js';
 import type { Touches } from '../log/touch.js';
 
 /** A query is compared this often before it is filed, and once more for each of its keys. */
@@ -82,12 +82,12 @@ export class ReadIndex<Query extends { readonly reads: ReadSet }> {
 
   #lookUp(shapes: Shapes, { table, key, before, now }: RowChange): void {
     for (const [index, { byPrefix, lengths }] of this.#shelves.get(table) ?? []) {
-      const places = [before, now].flatMap((row) =>
-        (row ? placesIn(shapes, { table, index }, row, key) : []));
-      for (const place of new Set(places)) {
+      const indexKeys = [before, now].flatMap((row) =>
+        (row ? indexKeysIn(shapes, { table, index }, row, key) : []));
+      for (const indexKey of new Set(indexKeys)) {
         for (const length of lengths) {
-          for (const { query, range } of byPrefix.get(place.slice(0, length)) ?? []) {
-            if (isInRange(range, place)) this.#hit(query);
+          for (const { query, range } of byPrefix.get(indexKey.slice(0, length)) ?? []) {
+            if (isInRange(range, indexKey)) this.#hit(query);
           }
         }
       }

@@ -3,7 +3,7 @@
  * it takes the committed rows, and runs all updates that are not committed yet on them, from the
  * first to the last. The real replica must show the same.
  */
-import { execute, Hits, placesOf, PRIMARY } from '../../model/index.js';
+import { execute, Hits, indexKeysOf, PRIMARY } from '../../model/index.js';
 import type { AppDefinition, IndexHit, Range, Reader } from '../../model/index.js';
 import { byReplica, updateKey } from '../../protocol/index.js';
 import type {
@@ -43,12 +43,12 @@ export class NaiveTables implements Reader {
     const shape = this.#app.shapes.get(table)?.indexes.find(({ name }) => name === index);
     const hits: IndexHit[] = [];
     for (const [key, row] of this.#rows.get(table) ?? []) {
-      const places = index === PRIMARY || shape === undefined ? [key] : placesOf(shape, row, key);
-      for (const place of places) {
-        if (place >= from && (to === undefined || place < to)) hits.push({ place, key, row });
+      const indexKeys = index === PRIMARY || shape === undefined ? [key] : indexKeysOf(shape, row, key);
+      for (const indexKey of indexKeys) {
+        if (indexKey >= from && (to === undefined || indexKey < to)) hits.push({ indexKey, key, row });
       }
     }
-    hits.sort((a, b) => (a.place < b.place ? -1 : 1));
+    hits.sort((a, b) => (a.indexKey < b.indexKey ? -1 : 1));
     return new ListedHits(reverse ? hits.reverse() : hits);
   }
 }

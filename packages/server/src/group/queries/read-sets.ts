@@ -3,10 +3,10 @@
  * name of the space, so the space itself may leave the memory between two runs.
  *
  * A commit only notes its rows. They are compared at the end of the turn, after the commits were
- * sent, and each row's places in an index are computed once for all queries.
+ * sent, and each row's keys in an index are computed once for all queries.
  */
 import {
-  ALL, isInRange, placesOf, PRIMARY, type Effect, type KeyText, type RangeRead, type Reader,
+  ALL, isInRange, indexKeysOf, PRIMARY, type Effect, type KeyText, type RangeRead, type Reader,
   type ReadSet, type Row, type Shapes, type SpaceId,
 } from '@oxbow/sdk/internal';
 
@@ -18,8 +18,8 @@ export interface Reading {
 
 interface Change extends Effect {
   readonly before: Row | undefined;
-  /** By index, the places of the row before and after the change. */
-  places?: Map<string, readonly KeyText[]>;
+  /** By index, the index keys of the row before and after the change. */
+  indexKeys?: Map<string, readonly KeyText[]>;
 }
 
 /** What has changed in a space in this turn. */
@@ -106,21 +106,23 @@ export class ReadSets {
       if (keys.size > 0 && keys.get(change.table)?.has(change.key) === true) return true;
       for (const range of ranges) {
         if (range.table !== change.table) continue;
-        for (const place of this.#placesOf(change, range)) if (isInRange(range, place)) return true;
+        for (const indexKey of this.#indexKeysOf(change, range)) {
+          if (isInRange(range, indexKey)) return true;
+        }
       }
     }
     return false;
   }
 
-  #placesOf(change: Change, { table, index }: RangeRead): readonly KeyText[] {
-    const known = (change.places ??= new Map()).get(index);
+  #indexKeysOf(change: Change, { table, index }: RangeRead): readonly KeyText[] {
+    const known = (change.indexKeys ??= new Map()).get(index);
     if (known !== undefined) return known;
     const { key, row, before } = change;
     const shape = this.#app.shapes.get(table)?.indexes.find(({ name }) => name === index);
-    const places = shape === undefined
-      ? [key] : [before, row].flatMap((one) => (one ? placesOf(shape, one, key) : []));
-    change.places.set(index, places);
-    return places;
+    const indexKeys = shape === undefined
+      ? [key] : [before, row].flatMap((one) => (one ? indexKeysOf(shape, one, key) : []));
+    change.indexKeys.set(index, indexKeys);
+    return indexKeys;
   }
 }
 

@@ -4,7 +4,7 @@
  * gets a lower one if the app has multi-entry indexes, which the stores do not know.
  */
 import {
-  placeOf, placesOf, TRANSACTED_TABLE, type Effect, type KeyText, type Reader, type Row,
+  indexKeyOf, indexKeysOf, TRANSACTED_TABLE, type Effect, type KeyText, type Reader, type Row,
   type Shapes, type TableShape,
 } from '@oxbow/sdk/internal';
 import { rowBytes } from '../../transactions/row-bytes.js';
@@ -146,13 +146,13 @@ function bytesOf(shape: TableShape | undefined, key: KeyText, row: Row | null | 
     const chars = index.list.charsOf?.(row);
     if (chars === 0) continue;
     if (chars === undefined) {
-      for (const place of placesOf(index, row, key)) bytes += ENTRY_BYTES + place.length;
+      for (const indexKey of indexKeysOf(index, row, key)) bytes += ENTRY_BYTES + indexKey.length;
       continue;
     }
     // Splitting the texts would take longer than loading the row.
     bytes += WORD_BYTES_PER_CHAR * chars;
     // The index keeps its other fields once for each row.
-    if (index.fields.length > 0) bytes += 2 * placeOf(index, row, key).length;
+    if (index.fields.length > 0) bytes += 2 * indexKeyOf(index, row, key).length;
   }
   return bytes;
 }

@@ -22,7 +22,7 @@ export function mergedReader(readers: readonly Reader[]): Reader {
 /** The scan of one reader that has not ended. */
 interface Cursor {
   readonly hits: Hits;
-  /** The position of the reader in the list. It orders hits with equal places. */
+  /** The position of the reader in the list. It orders hits with equal index keys. */
   readonly rank: number;
   next: IndexHit;
 }
@@ -75,7 +75,9 @@ class MergedHits extends Hits {
   }
 
   #isBefore(a: Cursor, b: Cursor): boolean {
-    const isLower = a.rank < b.rank ? a.next.place <= b.next.place : a.next.place < b.next.place;
+    const isLower = a.rank < b.rank
+      ? a.next.indexKey <= b.next.indexKey
+      : a.next.indexKey < b.next.indexKey;
     return isLower !== this.#reverse;
   }
 }

@@ -12,7 +12,7 @@ import type { Run, Term } from './typed-text.js';
 /** A row that has a typed term. */
 export interface Candidate {
   readonly hit: IndexHit;
-  /** Where the word ends in the place of that hit. */
+  /** Where the word ends in the index key of that hit. */
   readonly wordEnd: number;
   /** The length of the row in each index, or 0 if it was not found there. */
   words: number;
@@ -119,7 +119,7 @@ class Counter {
     this.#headLength = headLength;
   }
 
-  of({ row, place }: IndexHit): Pick<BlockHit, 'count' | 'wordCount' | 'wordEnd'> {
+  of({ row, indexKey }: IndexHit): Pick<BlockHit, 'count' | 'wordCount' | 'wordEnd'> {
     const list = this.#list;
     const counted = this.#byRow.get(row) ?? { counts: new Map<KeyText, number>(), wordCount: 0 };
     if (!this.#byRow.has(row)) {
@@ -132,7 +132,7 @@ class Counter {
         }
       });
     }
-    const parts = place.split('\0', this.#headLength + 1);
+    const parts = indexKey.split('\0', this.#headLength + 1);
     const count = Math.min(COUNT_MAX, counted.counts.get(parts.at(-1) ?? '') ?? 1);
     return { count, wordCount: counted.wordCount, wordEnd: parts.join('\0').length };
   }

@@ -122,7 +122,8 @@ function bestOf(
 
 /** Rows with equal scores are ordered by the fields after `words()`, and then by their keys. */
 const byScore = (a: Candidate, b: Candidate): number =>
-  b.score - a.score || compareTexts(a.hit.place.slice(a.wordEnd), b.hit.place.slice(b.wordEnd));
+  b.score - a.score
+  || compareTexts(a.hit.indexKey.slice(a.wordEnd), b.hit.indexKey.slice(b.wordEnd));
 
 function addScores({ matches, postings }: Found, { runs }: TypedText, match: 'all' | 'any'): void {
   const meanLengths = { words: meanLength(matches, 'words'), pairs: meanLength(matches, 'pairs') };

@@ -15,14 +15,14 @@
  * versions lists a version only when the rebase has passed its update.
  */
 import {
-  ALL, covers, Hits, isOutside, PARTS_MAX, placesOf, startOf, TableData,
+  ALL, covers, Hits, isOutside, PARTS_MAX, indexKeysOf, startOf, TableData,
 } from '../../model/index.js';
 import type { IndexHit, IndexShape, Range } from '../../model/index.js';
 import type { KeyText, Row } from '../../protocol/index.js';
 import type { LogEntry } from './log.js';
 import type { RowTable } from './row-table.js';
-import { SortedPlaces } from './sorted-places.js';
-import type { PlaceCursor } from './sorted-places.js';
+import { SortedIndexKeys } from './sorted-index-keys.js';
+import type { IndexKeyCursor } from './sorted-index-keys.js';
 import type { TentativeRow } from './version.js';
 
 /**
@@ -36,22 +36,22 @@ export interface Change {
   readonly entry: LogEntry | undefined;
 }
 
-/** One version of a row, with its place in the index. */
+/** One version of a row, with its index key. */
 interface Spot extends IndexHit {
   readonly of: TentativeRow;
   readonly entry: LogEntry;
 }
 
 /**
- * After more changes than this, the index is created anew, because many of its places may be
+ * After more changes than this, the index is created anew, because many of its index keys may be
  * outdated. The limit is higher if there are many rows and versions.
  */
 const CHANGES_MIN = 64;
 /** Listing the versions anew is worth its cost after this many needless skips for each of them. */
 const SKIPS_PER_VERSION = 8;
 
-export class PlaceOrder {
-  /** Undefined for the primary index, where the place of a row is its key. */
+export class TentativeIndex {
+  /** Undefined for the primary index, where the index key of a row is its key. */
   readonly #shape: IndexShape | undefined;
   readonly #rows: RowTable;
   /** True if this index lists only the newest version of each row. */
@@ -60,7 +60,7 @@ export class PlaceOrder {
    * The versions in this index: all that are within the ranges in `#parts`, and perhaps some that
    * are outside, or that no longer exist.
    */
-  #spots = new SortedPlaces<Spot>();
+  #spots = new SortedIndexKeys<Spot>();
   /** The ranges that were scanned. */
   #parts: readonly Range[] = [];
   /** Changes that are not in `#spots` yet. */
@@ -82,8 +82,9 @@ export class PlaceOrder {
   }
 
   /**
-   * Notes a changed row, so that the next scan finds it in its new place. Returns false if so many
-   * rows have changed that the caller should drop this index. The next scan then creates it again.
+   * Notes a changed row, so that the next scan finds it at its new index key. Returns false if so
+   * many rows have changed that the caller should drop this index. The next scan then creates it
+   * again.
    */
   note(change: Change): boolean {
     this.#changes.push(change);
@@ -104,7 +105,7 @@ export class PlaceOrder {
         if (row) newest.put(key, row, newest.row(key));
         else newest.delete(key, newest.row(key));
       }
-      // This index has no outdated places, so the changes so far are no reason to drop it.
+      // This index has no outdated index keys, so the changes so far are no reason to drop it.
       this.#changes = [];
       this.#changesCount = 0;
       return newest.scan(shape.name, range, reverse);
@@ -124,12 +125,12 @@ export class PlaceOrder {
     if (entry.rank >= rank || of.writtenBy(entry) !== row) this.#needlessSkips += 1;
   }
 
-  placesOf(row: Row, key: KeyText): KeyText[] {
-    return this.#shape === undefined ? [key] : placesOf(this.#shape, row, key);
+  indexKeysOf(row: Row, key: KeyText): KeyText[] {
+    return this.#shape === undefined ? [key] : indexKeysOf(this.#shape, row, key);
   }
 
   #add(range: Range): void {
-    // A multi-entry index is always whole, because `#list` takes all places of a row anyway.
+    // A multi-entry index is always whole, because `#list` takes all index keys of a row anyway.
     const isPart = !this.#shape?.list && this.#parts.length < PARTS_MAX;
     this.#parts = isPart ? [...this.#parts, range] : [ALL];
     this.#listAnew();
@@ -137,7 +138,7 @@ export class PlaceOrder {
 
   #listAnew(): void {
     // Create a new list, because an outer query may still be reading the old one.
-    this.#spots = new SortedPlaces();
+    this.#spots = new SortedIndexKeys();
     this.#needlessSkips = 0;
     const rows = this.#rows.values();
     if (this.#isTop) return rows.forEach((of) => this.#list({ of, row: of.row, entry: of.entry }));
@@ -164,16 +165,18 @@ export class PlaceOrder {
       const start = this.#shape === undefined ? key : startOf(this.#shape, row);
       if (this.#parts.every((part) => isOutside(part, start))) return;
     }
-    for (const place of this.placesOf(row, key)) this.#spots.add({ place, key, row, of, entry });
+    for (const indexKey of this.indexKeysOf(row, key)) {
+      this.#spots.add({ indexKey, key, row, of, entry });
+    }
   }
 }
 
 class VisibleHits extends Hits {
-  readonly #order: PlaceOrder;
-  readonly #cursor: PlaceCursor<Spot>;
+  readonly #order: TentativeIndex;
+  readonly #cursor: IndexKeyCursor<Spot>;
   readonly #rank: number;
 
-  constructor(order: PlaceOrder, cursor: PlaceCursor<Spot>, rank: number) {
+  constructor(order: TentativeIndex, cursor: IndexKeyCursor<Spot>, rank: number) {
     super();
     this.#order = order;
     this.#cursor = cursor;
@@ -188,12 +191,13 @@ class VisibleHits extends Hits {
       const row = spot.of.below(this.#rank)?.row;
       if (row === spot.row) return spot;
       // This reader sees another version of the row than the one listed here. If that version has
-      // another place, it is also listed there, so skip it here. If it has this place, return it
-      // now, because the list has only one version for each place. Readers of the newest versions
-      // (rank `Infinity`) can always skip it, because the newest version is listed itself.
-      const { place, key } = spot;
-      if (row && this.#rank !== Infinity && this.#order.placesOf(row, key).includes(place)) {
-        return { place, key, row };
+      // another index key, it is also listed there, so skip it here. If it has this index key,
+      // return it now, because the list has only one version for each index key. Readers of the
+      // newest versions (rank `Infinity`) can always skip it, because the newest version is listed
+      // itself.
+      const { indexKey, key } = spot;
+      if (row && this.#rank !== Infinity && this.#order.indexKeysOf(row, key).includes(indexKey)) {
+        return { indexKey, key, row };
       }
       this.#order.skipped(spot, this.#rank);
     }

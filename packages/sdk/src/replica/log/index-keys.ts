@@ -1,17 +1,17 @@
 /** Computes where a row stands in an index, and if it is in a range that a query has read. */
-import { isInRange, placesOf, placeWithin, PRIMARY } from '../../model/index.js';
+import { isInRange, indexKeysOf, indexKeyWithin, PRIMARY } from '../../model/index.js';
 import type { IndexShape, RangeRead, Shapes } from '../../model/index.js';
 import type { KeyText, Row } from '../../protocol/index.js';
 
 /**
- * Returns the row's places in the index: the texts by which the index is sorted. In the primary
+ * Returns the row's index keys: the texts by which the index is sorted. In the primary
  * index, this is the key of the row.
  */
-export function placesIn(
+export function indexKeysIn(
   shapes: Shapes, range: Pick<RangeRead, 'table' | 'index'>, row: Row, key: KeyText,
 ): KeyText[] {
   const shape = shapeOf(shapes, range);
-  return shape === undefined ? [key] : placesOf(shape, row, key);
+  return shape === undefined ? [key] : indexKeysOf(shape, row, key);
 }
 
 /** True if the row exists and is in that range of the index. */
@@ -21,7 +21,7 @@ export function isWithin(
   if (!row) return false;
   const shape = shapeOf(shapes, range);
   if (shape === undefined) return isInRange(range, key);
-  return placeWithin(shape, range, row, key) !== undefined;
+  return indexKeyWithin(shape, range, row, key) !== undefined;
 }
 
 function shapeOf(
