@@ -9,6 +9,9 @@ import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const PUBLISHED = ['packages/sdk', 'packages/server', 'packages/create-oxbow'];
+const NAMING_THE_VERSION = [
+  'packages/sdk/src/protocol/data/version.ts', 'deploy/helm/oxbow/Chart.yaml', 'docs/start/installing.md',
+];
 const PACKED = '.tmp/release';
 const SWEEP = { seeds: 10_000, seedsPerWorld: 50 };
 
@@ -52,7 +55,7 @@ export function withVersion(folder, version) {
     raise(lock.packages[place]);
   }
   texts.set('package-lock.json', json(lock));
-  for (const file of ['deploy/helm/oxbow/Chart.yaml', 'docs/start/installing.md']) {
+  for (const file of NAMING_THE_VERSION) {
     texts.set(file, read(file).replaceAll(former, version));
   }
   return texts;
