@@ -15,7 +15,7 @@ export const root = fileURLToPath(new URL('../../../', import.meta.url));
 
 /** The pages that people write, as paths from the root of the repository. */
 export const writtenPages = (): string[] => [
-  'README.md', 'packages/sdk/README.md', 'packages/server/README.md',
+  'README.md', 'CHANGELOG.md', 'packages/sdk/README.md', 'packages/server/README.md',
   ...readdirSync(`${root}docs`, { recursive: true, encoding: 'utf8' })
     .filter((file) => file.endsWith('.md') && !file.startsWith('api/')).map((file) => `docs/${file}`),
 ];

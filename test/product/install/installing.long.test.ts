@@ -33,9 +33,9 @@ const folder = require('node:path').dirname(require.resolve('@oxbow/server/packa
 const scripts = (at) => readdirSync(at, { withFileTypes: true }).flatMap((entry) =>
   entry.isDirectory() ? scripts(at + '/' + entry.name) : entry.name.endsWith('.js') ? [at + '/' + entry.name] : []);
 const named = scripts(folder + '/dist').flatMap((file) => readFileSync(file, 'utf8').match(/docs\/[\w/-]+\.md/g) ?? []);
-// Copies of the starter and of the deployment files name pages by their old paths.
-named.push('docs/cluster.md', 'docs/tutorial.md');
-console.log(named.length > 2, named.filter((doc) => !existsSync(folder + '/' + doc)));`;
+// The manual links to the changelog.
+named.push('CHANGELOG.md');
+console.log(named.length > 1, named.filter((doc) => !existsSync(folder + '/' + doc)));`;
 
 const bench = new Workbench();
 const clone = join(bench.folder, 'clone');
