@@ -1,7 +1,7 @@
 /** `oxbow dev` as a process of the built packages. The tests of the README run its usual case. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { coordination, enqueue } from '@oxbow/sdk/backend';
 import { defineApp, memory, openReplica, server } from '@oxbow/sdk/node';
@@ -87,6 +87,23 @@ test('oxbow serve starts an app that declares secret rules only together with th
   expect(await ended).toEqual([1, null]);
   expect(printed()).toContain('server-rules-missing');
   await expect.poll(serve('secret.mjs').printed).toContain('"listening"');
+});
+
+test.each([
+  'serve --app old.mjs --data data --dev-auth --port 0',
+  'serve --processes 2 --app old.mjs --data data --dev-auth --port 0',
+  'dev old.mjs --data data --port 0',
+  'check old.mjs',
+  'engine views --app old.mjs',
+])('oxbow %s refuses an app of another release, and makes no data', async (command) => {
+  const { root, save } = newProject();
+  save('old.mjs', `import { defineApp } from '@oxbow/sdk';
+    export default { ...defineApp({ name: 'notes', version: 1, tables: {}, mutations: {} }), sdkVersion: undefined };`);
+  const { ended, printed } = oxbow(root, command.split(' '));
+  expect(await ended).toEqual([1, null]);
+  expect(printed()).toContain('bundle-outdated');
+  expect(printed()).toContain('build the bundle again');
+  expect(existsSync(join(root, 'data'))).toBe(false);
 });
 
 test('oxbow dev refuses to offer development tokens to other machines by default', async () => {

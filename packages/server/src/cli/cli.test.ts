@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { OxbowError, type ReplicaId } from '@oxbow/sdk/internal';
+import { OxbowError, SDK_VERSION, type ReplicaId } from '@oxbow/sdk/internal';
 import { createVerifier } from '../drivers/tokens/auth.js';
 import { isOfApp, isOfAppAlone } from './program/left-behind.js';
 import { loadApp } from './loading/load-app.js';
@@ -17,7 +17,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-const APP = `{ name: 'a', version: 1, shapes: new Map(), definitions: new Map() }`;
+const APP = `{ name: 'a', version: 1, shapes: new Map(), definitions: new Map(), sdkVersion: '${SDK_VERSION}' }`;
 
 test('an app is found as the default export or as the export `app`', async () => {
   const sources = [

@@ -14,4 +14,5 @@ const code = primaryCode();
 export const keyOf: PrimaryCode['keyOf'] = (secret) => code.keyOf(secret);
 
 /** Opens the store in which a group's primary keeps its commits. `group` calls this for you. */
-export const openStore: PrimaryCode['openStore'] = (storage, done) => code.openStore(storage, done);
+export const openStore: PrimaryCode['openStore'] = (app, storage, done) =>
+  code.openStore(app, storage, done);

@@ -8,6 +8,7 @@ import type { Refusal } from '../clients/outputs.js';
 import { rightTo } from '../clients/rights.js';
 import type { HostClock } from '../drivers/process/host-clock.js';
 import type { Verifier } from '../drivers/tokens/auth.js';
+import { refusalOfRelease } from '../space/running/whole-app.js';
 import { exportGroup } from './engine/export-group.js';
 import { groupCertifier, GroupKey } from './engine/group-key.js';
 import { pageClock } from './engine/page-clock.js';
@@ -21,9 +22,13 @@ const keyOf = (secret: string): GroupKey => new GroupKey(hexToBytes(secret));
 
 export const primaryCode = (around: Surroundings = {}): PrimaryCode => ({
   keyOf,
-  openStore: (storage, done) => PageStore.open(storage, (opened) => {
-    done(opened.ok ? { ok: true, value: primaryStore(opened.value, around) } : opened);
-  }, around.limits),
+  openStore(app, storage, done) {
+    const error = refusalOfRelease(app);
+    if (error !== undefined) return (around.clock ?? pageClock).soon(() => done({ ok: false, error }));
+    PageStore.open(storage, (opened) => {
+      done(opened.ok ? { ok: true, value: primaryStore(opened.value, around) } : opened);
+    }, around.limits);
+  },
 });
 
 const primaryStore = (store: PageStore, around: Surroundings): PrimaryStore => ({

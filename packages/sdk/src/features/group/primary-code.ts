@@ -14,9 +14,10 @@ export interface PrimaryCode {
   /** The Ed25519 key of a group. `secret`: 64 hex digits. */
   keyOf(secret: string): { readonly publicKey: string; sign(text: string): string };
   /**
-   * Opens the primary's store. It can fail with `store-damaged` or the errors of `Storage.open`.
+   * Opens the primary's store. It can fail with `bundle-outdated`, `store-damaged` or the errors of
+   * `Storage.open`.
    */
-  openStore(storage: Storage, done: Done<PrimaryStore>): void;
+  openStore(app: AppDefinition, storage: Storage, done: Done<PrimaryStore>): void;
 }
 
 /** The committed state of a group, on the disk of its primary. */

@@ -119,7 +119,7 @@ export class PrimaryRole {
     };
     this.#parts.load((loaded) => {
       if (!loaded.ok) return fail(loaded.error);
-      loaded.value.openStore(this.#parts.storage, (opened) => {
+      loaded.value.openStore(this.#parts.options.app, this.#parts.storage, (opened) => {
         if (!opened.ok) return fail(opened.error);
         this.#opened = { code: loaded.value, store: opened.value };
         end();

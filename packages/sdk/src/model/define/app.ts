@@ -5,6 +5,7 @@
  */
 import { isReserved } from '../../protocol/index.js';
 import { explain } from '../../protocol/data/explain.js';
+import { SDK_VERSION } from '../../protocol/data/version.js';
 import { must, mustBeRecord } from './bad-app.js';
 import { constraintsOf, NEEDS_CONSTRAINTS } from './constraints.js';
 import type {
@@ -143,7 +144,7 @@ export function defineApp<
   return Object.freeze({
     access, presence, reports, queries, constraints, constraintsByTable,
     name, version, minVersion, tables, shapes, definitions, Tx: txClass(shapes.values(), pureReads),
-    files, pureReads,
+    files, pureReads, sdkVersion: SDK_VERSION,
     needsServerRules: constraintsByTable
       ? options.needsServerRules || NEEDS_CONSTRAINTS : options.needsServerRules,
     // reason: `schemas` was filled above with the schema of each mutation, and these are the types

@@ -210,6 +210,8 @@ export interface AppDefinition extends Shapes {
   /** Has only the tables that a constraint guards. Undefined if there are none. @hidden */
   readonly constraintsByTable?: ReadonlyMap<string, TableConstraints> | undefined;
   readonly Tx: TxClass;
+  /** The release of the SDK whose `defineApp` made the app. A server runs only its own. @hidden */
+  readonly sdkVersion: string;
   /** Undefined: the server takes no files. */
   readonly files?: FileOptions | undefined;
   /** True if code that only reads gets frozen rows instead of copies. */

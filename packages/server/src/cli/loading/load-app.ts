@@ -10,7 +10,7 @@ import { appIn, SAVE_AS_UTF8 } from './app-module.js';
 
 /**
  * Node gets the first try even with TypeScript, because a module that it can run as it is keeps its
- * `import.meta.url`, and needs no temporary file. Errors: `app-not-found`, `app-invalid`.
+ * `import.meta.url`, and needs no temporary file. Errors: `app-not-found`, and those of `appIn`.
  */
 export async function loadApp(path: string): Promise<AppDefinition> {
   const file = resolve(path);

@@ -26,7 +26,7 @@ const LOAD_MS_MAX = 10_000;
 const REQUIRE = (file: string): string => 'import { createRequire as $createRequire } from "node:module"; ' +
   `const require = $createRequire(${JSON.stringify(file)});`;
 
-/** Adds each file that it reads to `files`. Errors: `app-not-found`, `app-invalid`. */
+/** Adds each file that it reads to `files`. Errors: `app-not-found`, and those of `appIn`. */
 export async function loadSource(
   file: string, files: WatchedFiles, alias?: Alias,
 ): Promise<AppDefinition> {
