@@ -1,19 +1,18 @@
 // Writes the public API of the packages as text (packages/*/api), one file for each module that
 // apps can import. A file lists everything that the module exports, and the types that these
-// exports mention. So the diff of a commit shows each change of the API. It also writes
-// packages/sdk/deprecated, which deprecated-entries.mjs explains.
+// exports mention. So the diff of a commit shows each change of the API.
 //
 // With --write the files are written anew. Without it, the script only compares, and fails if they
 // differ. It also fails if the type declarations do not compile in a Node project, which has no
-// browser types, or if an export or member of a release is gone. --release records the present ones.
+// browser types, or if an export or member of the last release is gone and the changelog doesn't
+// name it. --release records the present ones.
 import {
   existsSync, mkdirSync, readdirSync, readFileSync, unlinkSync, writeFileSync,
 } from 'node:fs';
 import { basename, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
-import { deprecatedFiles } from './deprecated-entries.mjs';
-import { addToReleased, lostSinceRelease, namesIn } from './released-api.mjs';
+import { lostSinceRelease, namesIn, recordRelease } from './released-api.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const isWriting = process.argv.includes('--write');
@@ -34,9 +33,9 @@ function snapshot(folder) {
   const paths = entries.map(([path]) => join(name, path));
   const exported = files.map((file) => exportsOf(program, checker, file));
   const names = namesIn(checker, new Map(paths.map((path, i) => [path, program.getSourceFile(files[i])])));
-  if (process.argv.includes('--release')) addToReleased(folder, names);
-  for (const lost of lostSinceRelease(folder, names)) {
-    console.error(`${lost} was released, so programs may use it. Bring it back, and mark it as @deprecated.`);
+  if (process.argv.includes('--release')) recordRelease(folder, names);
+  for (const lost of lostSinceRelease(folder, names, readFileSync(join(root, 'CHANGELOG.md'), 'utf8'))) {
+    console.error(`${lost} was released, so programs may use it. Bring it back, or name it in an upgrade step in CHANGELOG.md.`);
     process.exitCode = 1;
   }
   // If several modules export the same thing, it is printed only in the file of the first one.
@@ -48,21 +47,7 @@ function snapshot(folder) {
     `${{ '.': 'index', './text/react': 'text-react', './queries/react': 'queries-react', './forms/react': 'forms-react' }[path] ?? basename(path)}.txt`,
     apiOf({ checker, path: paths[i], exported: exported[i], homes, folder }),
   ]));
-  const deprecated = deprecatedEntries(checker, entries.map(([, target], i) =>
-    ({ path: paths[i], target, source: program.getSourceFile(files[i]) })));
-  return [...compared(join(folder, 'api'), texts), ...compared(join(folder, 'deprecated'), deprecated)];
-}
-
-/** Returns the texts of the files that apps get for the internal entries, by their names. */
-function deprecatedEntries(checker, entries) {
-  const symbolsOf = ({ source }) => checker.getExportsOfModule(checker.getSymbolAtLocation(source));
-  const publicEntries = entries.filter(({ target }) => !(INTERNAL in target.types));
-  const publicPathOf = (symbol) => publicEntries.find((entry) => symbolsOf(entry).some((other) =>
-    other.name === symbol.name && declared(other, checker) === declared(symbol, checker)))?.path;
-  return new Map(entries.filter(({ target }) => INTERNAL in target.types).flatMap((entry) => {
-    const names = new Map(symbolsOf(entry).map((symbol) => [symbol.name, publicPathOf(symbol)]));
-    return deprecatedFiles(entry.target, names);
-  }));
+  return compared(join(folder, 'api'), texts);
 }
 
 /**

@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { bundleCommand } from './bundle-command.mjs';
 import { bundleSdk } from './bundle-sdk.mjs';
+import { writeDeprecatedEntries } from './deprecated-entries.mjs';
 import { ensureInstalled } from './setup.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -18,6 +19,7 @@ export function buildPackages({ checksTypes }) {
   ensureInstalled(root);
   console.error('Building the SDK and the server …');
   step('tsc', process.execPath, ['node_modules/typescript-7/bin/tsc', '-b', ...(checksTypes ? [] : ['--noCheck'])]);
+  writeDeprecatedEntries();
   bundleSdk();
   bundleCommand();
 }

@@ -1,15 +1,15 @@
-// Keeps the names that any release has exported, with their members, in packages/*/released-api.txt.
-// The reports in packages/*/api cannot protect them, because `npm run api` accepts every change,
-// and a removed line is easy to miss in a long diff. This list only ever grows.
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+// Keeps the public names that the last release exported, with their members, in
+// packages/*/released-api.txt. The reports in packages/*/api cannot protect them, because
+// `npm run api` accepts every change, and a removed line is easy to miss in a long diff.
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import ts from 'typescript';
 
 /** @typedef {Map<string, string[]>} Names The members of each export, by `entry Name`. */
 
 const FILE = 'released-api.txt';
-/** Only the server of the same version imports this entry. */
-const INTERNAL = '@oxbow/sdk/internal';
+/** Only the server of the same version imports these entries. */
+const INTERNAL = /^@oxbow\/sdk\/internal(\/|$)/;
 
 /**
  * @param {ts.TypeChecker} checker
@@ -17,7 +17,7 @@ const INTERNAL = '@oxbow/sdk/internal';
  * @returns {Names}
  */
 export function namesIn(checker, entries) {
-  return new Map([...entries].filter(([entry]) => entry !== INTERNAL).flatMap(([entry, source]) =>
+  return new Map([...entries].filter(([entry]) => !INTERNAL.test(entry)).flatMap(([entry, source]) =>
     checker.getExportsOfModule(checker.getSymbolAtLocation(source))
       .map((symbol) => [`${entry} ${symbol.name}`, membersOf(checker, symbol)])));
 }
@@ -43,24 +43,28 @@ const isOursAndPublic = (declaration) => !declaration.getSourceFile().fileName.i
 
 /** @type {(folder: string) => Names} */
 function releasedIn(folder) {
-  const file = join(folder, FILE);
-  const lines = existsSync(file) ? readFileSync(file, 'utf8').trim().split(/\r?\n/) : [];
+  const lines = readFileSync(join(folder, FILE), 'utf8').trim().split(/\r?\n/);
   return new Map(lines.map((line) => line.split(': ')).map(([name, members]) => [name, members?.split(' ') ?? []]));
 }
 
-/** @type {(folder: string, present: Names) => string[]} */
-export function lostSinceRelease(folder, present) {
-  return [...releasedIn(folder)].flatMap(([name, members]) => {
+/**
+ * Returns what is gone since the last release, unless the changelog's newest section names it in
+ * backticks: an export as `Name`, and a member as `Name.member`.
+ * @type {(folder: string, present: Names, changelog: string) => string[]}
+ */
+export function lostSinceRelease(folder, present, changelog) {
+  const [, newest = ''] = changelog.split(/^## /m);
+  const lost = [...releasedIn(folder)].flatMap(([name, members]) => {
     const kept = present.get(name);
     if (kept === undefined) return [name];
     return members.filter((member) => !kept.includes(member)).map((member) => `${name}.${member}`);
   });
+  return lost.filter((name) => !newest.includes(`\`${name.split(' ')[1]}\``));
 }
 
 /** @type {(folder: string, present: Names) => void} */
-export function addToReleased(folder, present) {
-  const released = releasedIn(folder);
-  for (const [name, members] of present) released.set(name, [...new Set([...released.get(name) ?? [], ...members])].sort());
-  const lines = [...released].map(([name, members]) => (members.length === 0 ? name : `${name}: ${members.join(' ')}`));
+export function recordRelease(folder, present) {
+  const lines = [...present].map(([name, members]) =>
+    (members.length === 0 ? name : `${name}: ${[...new Set(members)].sort().join(' ')}`));
   writeFileSync(join(folder, FILE), `${lines.sort().join('\n')}\n`);
 }

@@ -16,8 +16,7 @@ import { wrapped } from './wrapped.js';
 const here = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 
 /** These entries exist for `@oxbow/server`. Apps do not need them, so they are only named. */
-const FOR_THE_SERVER = ['model', 'guard', 'several-spaces', 'protocol', 'disk', 'internal']
-  .map((name) => `@oxbow/sdk/${name}`);
+const FOR_THE_SERVER = ['@oxbow/sdk/internal', '@oxbow/sdk/internal/disk'];
 
 /** What each entry is for, and the page of the manual that teaches it. */
 const TOPICS: Readonly<Record<string, readonly [purpose: string, guide: string]>> = {
@@ -193,7 +192,7 @@ ${tableOf(['import', 'use it to', 'guide'], rows)}
 
 For the \`oxbow\` command, see [Commands and flags](../reference/flags.md). For errors, see [Error codes](../errors.md).
 
-${wrapped(`The SDK's other entries are **internal**. They exist for \`@oxbow/server\`, and your editor shows their names as deprecated: ${forTheServer}. If your app imports \`defineApp\`, \`table\` or \`mutation\` from \`@oxbow/sdk/model\`, that keeps working, but \`@oxbow/sdk\` exports the same functions and also loads on the server. \`@oxbow/sdk/internal\` can change in any version.`)}
+${wrapped(`The SDK's other entries are **internal**: ${forTheServer}. They exist for \`@oxbow/server\` and can change in any release, so your editor shows their names as deprecated.`)}
 
 <!-- \`npm run docs\` writes this folder with TypeDoc. Change the doc comments in packages/*/src. -->
 `;

@@ -8,10 +8,10 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { Editor, type Suggestion } from './editor.js';
 import { root, userEnvironment } from './programs.js';
 
-const INTERNAL = /^@oxbow\/sdk\/(protocol|internal|model|several-spaces|disk|guard)$/;
+const INTERNAL = /^@oxbow\/sdk\/internal(\/disk)?$/;
 const PATIENCE_MS = 120_000;
 
-/** Each export of a release, as its entry and its name. */
+/** Each export of the last release, as its entry and its name. */
 const released = readFileSync(join(root, 'packages/sdk/released-api.txt'), 'utf8').trim().split('\n').map((line) => {
   const [entry = '', name = ''] = line.split(/:? /);
   return { entry, name };
@@ -59,7 +59,7 @@ describe.each(['preserve', 'nodenext'])('in an app whose `module` is %s', { time
   test('auto-import takes a public name from a public entry, even if an internal one has it too', () => {
     expect(imports).toContainEqual({ name: 'defineApp', from: '@oxbow/sdk', isDeprecated: false });
     const offered = new Set(imports.filter(({ from = '' }) => !INTERNAL.test(from)).map(({ name }) => name));
-    const hidden = released.filter(({ entry, name }) => !INTERNAL.test(entry) && !offered.has(name));
+    const hidden = released.filter(({ name }) => !offered.has(name));
     expect(hidden).toEqual([]);
   });
 
@@ -70,9 +70,14 @@ describe.each(['preserve', 'nodenext'])('in an app whose `module` is %s', { time
     expect(await editor.suggestionsAfter(text)).toContainEqual({ name, isDeprecated: true });
   });
 
-  test('every name that a release had in an internal entry still compiles', async () => {
-    const lines = released.filter(({ entry }) => INTERNAL.test(entry))
-      .map(({ entry, name }, index) => `import { ${name} as name${index} } from '${entry}';`);
+  test("every name that the server's declarations import from an internal entry compiles", async () => {
+    const dist = join(app, 'node_modules/@oxbow/server/dist');
+    const statements = readdirSync(dist, { recursive: true, encoding: 'utf8' }).filter((file) => file.endsWith('.d.ts'))
+      .flatMap((file) => [...readFileSync(join(dist, file), 'utf8').matchAll(/^import .*\{(.*)\} from '(.*)'/gm)]);
+    const lines = statements.filter(([, , entry = '']) => INTERNAL.test(entry))
+      .flatMap(([, names = '', entry]) => names.split(',').map((name) => ({ name: /(?:type )?(\w+)/.exec(name)?.[1], entry })))
+      .map(({ name, entry }, index) => `import { ${name} as name${index} } from '${entry}';`);
+    expect(lines.length).toBeGreaterThan(100);
     expect(await editor.errorsIn(lines.join('\n'))).toEqual([]);
   });
 
@@ -83,7 +88,7 @@ describe.each(['preserve', 'nodenext'])('in an app whose `module` is %s', { time
 });
 
 test('a bundler finds the same code in the internal entries, with or without the condition `module`', () => {
-  const entries = ['protocol', 'internal', 'model', 'several-spaces', 'disk', 'guard'];
+  const entries = ['internal', 'internal/disk'];
   const manifest = JSON.parse(readFileSync(join(root, 'packages/sdk/package.json'), 'utf8'));
   function exportsOf(entry: string, conditions: string[]): string[] | undefined {
     const { metafile } = buildSync({

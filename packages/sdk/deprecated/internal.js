@@ -1,2 +1,0 @@
-// `npm run api` writes this file with scripts/deprecated-entries.mjs.
-export * from '../dist/model/internal.js';
