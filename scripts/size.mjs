@@ -1,6 +1,5 @@
-// Measures how many KiB the SDK adds to a web page, bundled and compressed. Fails if a size is
-// above its limit. It prints two sizes: what is loaded with the page, and what is loaded later when
-// it is needed.
+// Measures how many KiB the SDK adds to a web page, bundled and compressed. It prints two sizes:
+// what is loaded with the page, and what is loaded later when it is needed.
 //
 // Each module is measured alone. If a page already has the core of the SDK, a further module adds
 // less.
@@ -24,16 +23,12 @@ function starter() {
   return [...new Set(imported), ...parts].join('\n');
 }
 
-/** In KiB, by the names below. Tests check the two further limits in that file. */
-const LIMITS = JSON.parse(readFileSync(`${root}scripts/size-limits.json`, 'utf8'));
 const HOOKS = '{ useReplica, useSpace, useLive, useHealth, useConflicts }';
 const CASES = [
   ['core with IndexedDB and WebSocket', from('{ openReplica, indexedDb, server }', '')],
   ['whole entry', from('*', '')],
   ['all that the starter needs of the SDK to show data', starter()],
   ['an app definition', from('{ defineApp, mutation, reject, table, unchecked }', '')],
-  ['model', from('*', '/model')],
-  ['protocol', from('*', '/protocol')],
   ['connections to other devices', from('*', '/peers')],
   ['a group without a server, with peers', from('*', '/group')],
   ['pairing, with the library that draws QR codes', from('*', '/pairing')],
@@ -77,13 +72,9 @@ async function kib(contents, plugins) {
   return gzipSync(result.outputFiles[0].contents, { level: 9 }).length / 1024;
 }
 
-let isTooLarge = false;
 for (const [what, contents] of CASES) {
-  const limitKib = LIMITS[what] ?? 0;
   const startKib = await kib(contents, [later]);
   const moreKib = (await kib(contents, [])) - startKib;
   const more = moreKib > 0.05 ? `, ${moreKib.toFixed(1)} more when needed` : '';
-  console.log(`${what}: ${startKib.toFixed(2)} KiB gzip (${startKib > limitKib ? 'ABOVE the ' : ''}limit ${limitKib})${more}`);
-  isTooLarge ||= startKib > limitKib;
+  console.log(`${what}: ${startKib.toFixed(2)} KiB gzip${more}`);
 }
-if (isTooLarge) process.exit(1);

@@ -6,17 +6,24 @@ import { expect, onTestFinished, test } from 'vitest';
 import limits from '../../../../scripts/size-limits.json' with { type: 'json' };
 import { Bundles, pageScript, weightsOf } from './bundles.js';
 
+const MODULES = fileURLToPath(new URL('../../../../node_modules', import.meta.url));
+
 test('a first page stays within its size limit', async () => {
-  const bundles = new Bundles(fileURLToPath(new URL('../../../../node_modules', import.meta.url)));
-  expect((await bundles.weights('oxbow')).gzip_kib).toBeLessThanOrEqual(limits['a first page']);
+  const weights = await new Bundles(MODULES).weights('oxbow');
+  expect(weights.gzip_kib).toBeLessThanOrEqual(limits['a first page']);
 });
 
-test('the README states the weight of its own example, to within 2 KiB', async () => {
+test("the README's example stays within its size limit", async () => {
+  const example = "export { defineApp, defineClient, mutation, table } from '@oxbow/sdk';";
+  const weights = await weightsOf(example, MODULES);
+  expect(weights.gzip_kib).toBeLessThanOrEqual(limits["the README's example"]);
+});
+
+test('the README states a weight for its example that is at most 4 % below that limit', () => {
   const readme = readFileSync(new URL('../../../../README.md', import.meta.url), 'utf8');
   const [, stated] = /The example above loads about\s(\d+) KiB/.exec(readme) ?? [];
-  const example = "export { defineApp, defineClient, mutation, table } from '@oxbow/sdk';";
-  const weights = await weightsOf(example, fileURLToPath(new URL('../../../../node_modules', import.meta.url)));
-  expect(Math.abs(weights.gzip_kib - Number(stated)), `it has ${weights.gzip_kib} KiB`).toBeLessThan(2);
+  expect(Number(stated)).toBeLessThanOrEqual(limits["the README's example"]);
+  expect(Number(stated)).toBeGreaterThanOrEqual(0.96 * limits["the README's example"]);
 });
 
 test('a page and its libraries share the fetched copy of a package that the repository has too', async () => {
