@@ -37,10 +37,10 @@ export function printLeftOut({ isQuick, files, absent }) {
   if (isQuick) {
     console.log(`This was the quick check. It left out the slower tests, which these commands run:
   npm test -- --gate       all simulated seeds, real faults, the data of released versions, and every kind of server
-  npm test -- --extended   longer trials, which take hours. CONTRIBUTING.md shows how to run one piece of them`);
+  npm test -- --extended   longer trials, which take hours. test/README.md shows how to run one piece of them`);
   }
   if (absent.length > 0) {
-    console.log(`This machine lacks ${list.format(absent)}, so some tests were left out. See "Run the tests" in CONTRIBUTING.md.`);
+    console.log(`This machine lacks ${list.format(absent)}, so some tests were left out. test/README.md says what they need.`);
   }
   const incomplete = files.filter(({ skipped }) => skipped.length > 0).map(({ file }) => file);
   if (incomplete.length > 0) console.log(`Some tests in ${list.format(incomplete)} cannot run here.`);
