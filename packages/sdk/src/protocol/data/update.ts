@@ -267,7 +267,7 @@ export interface CommitEntry {
   readonly at: number;
   /**
    * The moment from which reads of the past include this commit, in microseconds since 1970. All
-   * commits of one update share it. Undefined if an older server made the commit.
+   * commits of one update share it. Undefined if the commit was stored without one.
    */
   readonly timestampUs?: number | undefined;
   /** The ID of the update. */

@@ -6,7 +6,7 @@ import { prefixOf, rowOf, shownIn, type TextRow } from './rows.js';
 const CLEANED_ROWS_MAX = 5_000;
 
 /**
- * Removes the links, comments and other marks that version 0.4 left on deleted characters, without
+ * Removes the links, comments and other marks that are still stored on deleted characters, without
  * changing anything that an editor shows. Call it in a mutation. Because one update can only write
  * so many rows, it returns false if some are left, and you should then call it again in another
  * update.

@@ -19,7 +19,7 @@ export interface InvitationRow<Role> {
   readonly by: string | null;
   /** When it expires, in milliseconds since 1970 on the server's clock. */
   readonly endsAt: number;
-  /** The server's history in which it was made. Invitations of Oxbow 0.4 have none. */
+  /** The server's history in which it was made. Without one, it survives a restore. */
   readonly history?: string;
 }
 
