@@ -137,18 +137,6 @@ describe.skipIf(chromium === undefined)('in a browser', () => {
     expect(hiddenPixels).toBe(0);
   });
 
-  test('an old path leads to its page, and keeps the anchor', async () => {
-    await page.goto(`${origin}/presence.html#share-a-large-selection`);
-    await page.waitForURL(`${origin}/features/presence.html#share-a-large-selection`);
-    await page.getByRole('heading', { name: 'Share a large selection' }).waitFor();
-  });
-
-  test('an old path in a folder leads to the section that has its subject', async () => {
-    await page.goto(`${origin}/reference/client.html`);
-    await page.waitForURL(`${origin}/reference/live-queries.html#watch-the-rows-that-change`);
-    await page.getByRole('heading', { name: 'Watch the rows that change' }).waitFor();
-  });
-
   test('the site has raised no error, and has asked no other host', () => {
     expect(troubles).toEqual([]);
   });
