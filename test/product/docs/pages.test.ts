@@ -6,6 +6,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, normalize, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
+import manifest from '../../../package.json' with { type: 'json' };
 import { anchorsIn } from './anchors.js';
 import { errorCodes } from './error-codes.js';
 import { generatedPages } from './generated-pages.js';
@@ -38,6 +39,36 @@ test('no table in the docs has a long text in a cell', () => {
     .filter((cell) => cell.split(/\s+/).length > CELL_WORDS_MAX)
     .map((cell) => `${page}: ${cell.slice(0, 60)}…`));
   expect(wordy).toEqual([]);
+});
+
+/** Matches a number that is a measure: it has a unit, alone or as the start of a range. */
+const MEASURE = /\d+\.\d+(?:(?: to | and |–)[\d.]+)?\s?(?:[%×]|(?:[mµ]?s|[kMG]B|[KMG]iB|times)\b)/g;
+
+/** Returns the releases that a text names. A cell of a table that has no word is a figure. */
+function releasesNamedIn(text: string, releases: readonly string[]): string[] {
+  const words = text.replace(/(?<=\|)[^|\p{L}\n]*(?=\|)/gu, '').replace(MEASURE, '');
+  return [...words.matchAll(/(?<![\w.@^~=-])v?(\d+\.\d+)(?:\.\d+)?(?!\.?\w)/g)]
+    .map(([, release = '']) => release).filter((release) => releases.includes(release));
+}
+
+test('the search for releases tells them from measures and from versions of libraries', () => {
+  const text = 'Since 0.4, or v0.5.1. It takes 0.1 to 1.6 s with `uqr@0.1.3`.\n| 0.2 | a node of 0.10 | 0.3 ms |';
+  expect(releasesNamedIn(text, ['0.1', '0.2', '0.3', '0.4', '0.5', '0.10'])).toEqual(['0.4', '0.5', '0.10']);
+});
+
+test('only the changelog and the stored formats name an earlier release', () => {
+  const formats = 'docs/internals/stored-formats.md';
+  const earlier = (read(formats).match(/(?<=^\| )\d+\.\d+(?= \| `)/gm) ?? [])
+    .filter((release) => !manifest.version.startsWith(`${release}.`));
+  expect(earlier.length).toBeGreaterThan(10);
+  const texts = [
+    ...tracked.filter((file) => file.endsWith('.md') && file !== 'CHANGELOG.md' && file !== formats)
+      .map((file) => ({ file, text: prose(file).join('\n') })),
+    ...tracked.filter((file) => file.startsWith('deploy/') && !file.endsWith('.md'))
+      .map((file) => ({ file, text: read(file).match(/#.*/g)?.join('\n') ?? '' })),
+  ];
+  expect(texts.flatMap(({ file, text }) =>
+    releasesNamedIn(text, earlier).map((release) => `${file}: ${release}`))).toEqual([]);
 });
 
 const anchorsOf = (page: string): string[] => anchorsIn(read(page));
