@@ -157,7 +157,8 @@ export const logEvents: Readonly<Record<string, string>> = {
 
   // Nodes on PostgreSQL.
   'term-begun': 'The node has got a new fence in the database, and takes its share of the partitions.',
-  'term-ended': 'The node has lost its fence, and joins again. `why` is `taken-over`, `new-timeline` or `commits-lost`.',
+  'nodes-outdated': 'Other nodes run a release that is too old for this one. The message names them.',
+  'term-ended': 'The node has lost its fence, and joins again. `why` is `taken-over`, `new-timeline`, `commits-lost` or `nodes-outdated`.',
   'node-unreachable': 'The other `node` writes to the database, but has had no link with this one for 6 s, so only one of them serves. Check `--peer` and the firewall.',
   'taking-over': 'The other `node` has written nothing for 5 s. This node deletes its fence, and frees its partitions.',
   'history-renewed': 'The database may have lost commits, in a failover or a restore. A new history begins, and the authors of lost commits are told.',

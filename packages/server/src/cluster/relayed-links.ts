@@ -14,7 +14,6 @@
  * tick. If the relay cannot pass a frame on, or the other end has no such circuit or misses a
  * number, the answer is `close`. So both ends learn of each lost frame, as `NodeLinks` promises.
  */
-import { controlFrame, decodeClusterMessage } from './cluster-message.js';
 import {
   allChannels, type NodeChannel, type NodeLinkEvents, type NodeLinks, type NodeLinkState,
 } from './node-links.js';
@@ -25,8 +24,6 @@ export interface RelayedLinksParts {
   readonly node: string;
   readonly direct: NodeLinks;
   readonly clock: { now(): number; after(delayMs: number, task: () => void): () => void };
-  /** True: all nodes know relay frames. Default: only those that have announced it. */
-  readonly doAllRelay?: boolean;
   /** Called when the link with `peer` begins to pass through `via`. */
   readonly relayed: (peer: string, via: string) => void;
 }
@@ -52,8 +49,6 @@ export class RelayedLinks implements NodeLinks {
   #wanted: ReadonlyMap<string, string> = new Map();
   /** The direct links that are up, by `keyOf`. */
   readonly #direct = new Set<string>();
-  /** Whether a neighbour has announced that it knows relay frames. No other node gets one. */
-  readonly #relays = new Map<string, boolean>();
   readonly #circuits = new Map<string, Circuit>();
   /** How many circuits this node has tried to open, by `keyOf`. */
   readonly #attempts = new Map<string, number>();
@@ -72,13 +67,11 @@ export class RelayedLinks implements NodeLinks {
       linked: (name, channel) => {
         const key = keyOf(name, channel);
         this.#direct.add(key);
-        if (channel === 'control' && this.#parts.doAllRelay === true) this.#relays.set(name, true);
         this.#end(this.#circuits.get(key));
         this.#events?.linked(name, channel);
       },
       cut: (name, channel) => {
         this.#direct.delete(keyOf(name, channel));
-        if (channel === 'control') this.#relays.delete(name);
         this.#events?.cut(name, channel);
         for (const circuit of [...this.#circuits.values()]) {
           if (circuit.via === name && circuit.channel === channel) this.#end(circuit);
@@ -87,7 +80,6 @@ export class RelayedLinks implements NodeLinks {
       busy: (name) => this.#events?.busy?.(name),
       frame: (name, channel, bytes) => {
         if (isRelayFrame(bytes)) return this.#onRelayFrame(name, channel, bytes);
-        if (channel === 'control' && !this.#relays.has(name)) this.#noteAnnouncement(name, bytes);
         this.#events?.frame(name, channel, bytes);
       },
     });
@@ -125,13 +117,6 @@ export class RelayedLinks implements NodeLinks {
     this.#parts.direct.stop(done);
   }
 
-  #noteAnnouncement(name: string, bytes: Uint8Array): void {
-    if (bytes[0] !== controlFrame.cluster) return;
-    const text = Array.from(bytes.subarray(1), (byte) => String.fromCharCode(byte)).join('');
-    const message = decodeClusterMessage(text);
-    if (message?.kind === 'announce') this.#relays.set(name, message.relays === true);
-  }
-
   #tick(): void {
     this.#ticks += 1;
     this.#cancelTick = this.#parts.clock.after(TICK_MS, () => this.#tick());
@@ -151,7 +136,7 @@ export class RelayedLinks implements NodeLinks {
   }
 
   #canSend(name: string, channel: NodeChannel): boolean {
-    return this.#relays.get(name) === true && this.#direct.has(keyOf(name, channel));
+    return this.#direct.has(keyOf(name, channel));
   }
 
   #open(peer: string, channel: NodeChannel): void {

@@ -63,7 +63,7 @@ it('lets one version of an app with migrations serve, until its last node has st
   expect([cluster.shares, cluster.ownerOf('home', 'a')]).toEqual([[0, 16], 'c']);
 });
 
-it.each([['1+app.1', '1+app.2'], ['1', '1+app.2.migrates']])('lets nodes of %s and %s share the spaces', (old, next) => {
+it.each([['1+app.1', '1+app.2'], ['0.11.0+1a2b3c4d+app.1', '0.12.0+5e6f7a8b+app.1']])('lets nodes of %s and %s share the spaces', (old, next) => {
   const cluster = new DatabaseCluster().start('a', running('a', old)).start('b', running('b', next));
   cluster.pass(3_000);
   expect(cluster.shares).toEqual([8, 8]);

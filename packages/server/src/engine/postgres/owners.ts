@@ -5,10 +5,11 @@
  * A wrong guess that a node is dead costs only time: its fence is deleted first, so it can write
  * nothing more. A node serves a partition only between its own `take` and `release`.
  */
-import { HEARTBEAT_MS } from './batches.js';
+import { HEARTBEAT_MS, type TermEnd } from './batches.js';
 import type { Calls } from './calls.js';
 import type { DatabaseTime } from './database-time.js';
 import type { Database, Look, Tenure, TermId } from './database.js';
+import { DEAD_MS, isOutdated } from './outdated-members.js';
 import { prevails, servingTerms, shareOf, type Share } from './shares.js';
 
 export interface OwnersParts {
@@ -23,6 +24,7 @@ export interface OwnersParts {
   readonly looked: () => void;
   /** This node has changed the owners, so the others should look. */
   readonly changed: () => void;
+  readonly ended: (why: TermEnd) => void;
   /** The first step is done. */
   readonly settled: () => void;
   readonly takesOver: (dead: KnownMember) => void;
@@ -48,7 +50,6 @@ const HURRIED_MS = 250;
 const PAUSE_MS = 25;
 /** A node that has written nothing for this long gets no more partitions. */
 export const SILENT_MS = 2.5 * HEARTBEAT_MS;
-const DEAD_MS = 5_000;
 /** Long enough to dial again or to find a relay, so that a short cut moves no partitions. */
 const UNREACHABLE_MS = 6_000;
 /** The heir reads each open space again, so only some move at a time. */
@@ -127,6 +128,7 @@ export class Owners {
     this.#isAsked = false;
     calls.persist<Look>((done) => database.look(done), (look) => {
       if (this.#isStopped) return;
+      if (look.members.some(isOutdated)) return this.#parts.ended('nodes-outdated');
       this.#note(look);
       looked();
       const isCalm = !look.owners.includes(undefined) &&

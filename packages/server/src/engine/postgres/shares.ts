@@ -43,8 +43,7 @@ export function shareOf(
 /**
  * The terms that get partitions. If the app has migrations, one version of it serves at a time: the
  * one that owns partitions already. Nodes with another version forward their clients, and take over
- * when the last of the others has gone. Released nodes do not know this rule, so beside them all
- * nodes serve.
+ * when the last of the others has gone.
  */
 export function servingTerms(
   living: readonly Member[], owners: readonly (TermId | undefined)[],
@@ -53,8 +52,7 @@ export function servingTerms(
     ({ term, app: splitVersion(version).appVersion }));
   const owning = terms.filter(({ term }) => owners.includes(term));
   const served = Math.min(...(owning.length > 0 ? owning : terms).map(({ app = 0 }) => app));
-  const doAllServe = terms.some(({ app }) => app === undefined) ||
-    !living.some(({ version }) => migrates(version));
+  const doAllServe = !living.some(({ version }) => migrates(version));
   return terms.filter(({ app }) => doAllServe || app === served).map(({ term }) => term);
 }
 

@@ -9,6 +9,7 @@ import { Node } from '../../../host/node.js';
 import { VirtualCluster } from '../../../host/partitions/testing/virtual-cluster.js';
 import type { SpaceEntries } from '../../../space/store/state-store.js';
 import { decodeTransactionMessage, type TransactionMessage } from '../../../transactions/message.js';
+import type { Database } from '../database.js';
 import { PostgresEngine, type PostgresParts } from '../engine.js';
 import { KIND } from '../peers.js';
 import { MemoryDatabase, type MemoryDatabaseOptions } from './memory-database.js';
@@ -24,6 +25,8 @@ export class DatabaseCluster extends VirtualCluster {
   readonly logged: string[] = [];
   /** What the nodes have reported to their audit logs. */
   readonly committed: SpaceEntries[] = [];
+  /** The version that the others see of a node. With an outdated one, it would refuse itself. */
+  readonly disguises = new Map<string, string>();
   /** Returns false for a message between nodes that must get lost. */
   lets: (message: TransactionMessage) => boolean = () => true;
   readonly #runs = new Map<string, { node: Node<PostgresEngine>; kill: () => void }>();
@@ -47,7 +50,7 @@ export class DatabaseCluster extends VirtualCluster {
       log: (_level: string, event: string) => void this.logged.push(`${name} ${event}`),
     };
     const links = this.#tapped(name, this.network.links(name));
-    const database = this.database.connect();
+    const database = this.#disguising(name, this.database.connect());
     const node = new Node({
       name, clock, logger, app: testApp, dev: false, limits: nodeLimits,
       committed: (batches) => void this.committed.push(...batches),
@@ -73,6 +76,19 @@ export class DatabaseCluster extends VirtualCluster {
     node.start();
     this.pass(500);
     return this;
+  }
+
+  #disguising(name: string, database: Database): Database {
+    const look = database.look.bind(database);
+    database.look = (done) => look((answer) => {
+      if (answer.kind !== 'done') return done(answer);
+      const members = answer.value.members.map((member) => {
+        const version = member.node === name ? undefined : this.disguises.get(member.node);
+        return { ...member, version: version ?? member.version };
+      });
+      done({ ...answer, value: { ...answer.value, members } });
+    });
+    return database;
   }
 
   #tapped(name: string, links: NodeLinks): NodeLinks {
