@@ -74,7 +74,7 @@ export interface OpenOptions<A extends AppDefinition> extends Waiting {
    */
   readonly onReport?: (error: OxbowError) => void;
   /**
-   * @deprecated Only for the fuzzer of `@oxbow/server/testing`. It may change at any time.
+   * Only for the fuzzer of `@oxbow/server/testing`, which runs replicas in virtual time.
    * @hidden
    */
   readonly virtual?: { readonly clock: Clock; readonly entropy: Entropy };

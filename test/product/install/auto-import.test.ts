@@ -63,13 +63,6 @@ describe.each(['preserve', 'nodenext'])('in an app whose `module` is %s', { time
     expect(hidden).toEqual([]);
   });
 
-  test.each([
-    ['virtual', "import { openReplica } from '@oxbow/sdk';\nopenReplica({ "],
-    ['followsDate', "import { createServer } from '@oxbow/server';\ncreateServer({ "],
-  ])('the option `%s` is shown as deprecated', async (name, text) => {
-    expect(await editor.suggestionsAfter(text)).toContainEqual({ name, isDeprecated: true });
-  });
-
   test("every name that the server's declarations import from an internal entry compiles", async () => {
     const dist = join(app, 'node_modules/@oxbow/server/dist');
     const statements = readdirSync(dist, { recursive: true, encoding: 'utf8' }).filter((file) => file.endsWith('.d.ts'))

@@ -136,7 +136,7 @@ it('any row comes back from its line, and any other JSON is a row or is refused'
   await fc.assert(fc.property(fc.record({ row, types }, { requiredKeys: ['row'] }), fc.boolean(), (line, isUnchecked) => {
     try {
       const item = readExportLine(JSON.stringify({ table: 'stay', ...line }), 1);
-      if (item.kind === 'row') effectOfPlain(item, 1, SHAPE, { isUnchecked });
+      if (item.kind === 'row') effectOfPlain(item, 1, SHAPE, { isUnchecked, origin: 'written' });
     } catch (error) {
       refused(error);
     }

@@ -123,7 +123,7 @@ it('an import that is stopped keeps its space closed, also after a restart, and 
   const taken: number[] = [];
   const stopping: Give = async (space, order) => {
     const progress = await give(space, order);
-    if (order.step === 'put' && taken.push(order.from) === 1) throw new Error('killed');
+    if (order.step === 'take' && taken.push(order.from) === 1) throw new Error('killed');
     return progress;
   };
   await expect(load(rooms(1_100), 'large', {}, stopping)).rejects.toThrow('killed');
@@ -186,7 +186,7 @@ it('rows keep their types from an export, and get them from the schema if an old
 
 it('rows of an older app are migrated once, and those of a newer or another app are refused', async () => {
   await expect(load(rooms(1), 'newer', { appVersion: 2 })).rejects.toMatchObject({ code: 'app-older' });
-  await expect(give('other' as SpaceId, { step: 'check', id: '0'.repeat(64), app: 'chess', from: 0, lines: [] }))
+  await expect(give('other' as SpaceId, { step: 'check', id: '0'.repeat(64), app: 'chess', origin: 'exported', from: 0, lines: [] }))
     .rejects.toThrow("of the app 'chess'");
   const text = await groupWith('older');
   await serve(2);
@@ -204,7 +204,7 @@ it('rows of an older app are migrated once, and those of a newer or another app 
 it.each([0, 500])('a space whose import was stopped after %i rows cannot be exported until it has ended', async (count) => {
   const space = `half/${count}`;
   const stopping: Give = (name, order) =>
-    (order.step === 'put' && order.from === count ? Promise.reject(new Error('killed')) : give(name, order));
+    (order.step === 'take' && order.from === count ? Promise.reject(new Error('killed')) : give(name, order));
   await expect(load(rooms(501), space, {}, stopping)).rejects.toThrow('killed');
   const refused = await operate(`space/rows?name=${space}`);
   expect(refused.status).toBe(409);

@@ -228,7 +228,7 @@ it('constraints judge older rows as their migration will leave them, and count r
   await expect(load(lines, flags)).rejects.toThrow('501 lines have this kind of mistake');
   lines.unshift({ table: 'room', row: { id: 'blue' } });
   const stopping: Give = (space, order) =>
-    (order.step === 'put' && order.from > 0 ? Promise.reject(new Error('killed')) : give(space, order));
+    (order.step === 'take' && order.from > 0 ? Promise.reject(new Error('killed')) : give(space, order));
   await expect(load(lines, flags, stopping)).rejects.toThrow('killed');
   await load(lines, flags);
   expect(await rowsIn('migrated', 'booking')).toHaveLength(501);
@@ -250,7 +250,7 @@ it('a file either names its spaces, or gets one from --space', async () => {
   await expect(load([task({ id: 'a' }, 'named')], { space: 'other' })).rejects.toThrow('Leave out --space');
 });
 
-it.each(['begin', 'put', 'end'])('an import of many spaces that is stopped at `%s` can be repeated', async (step) => {
+it.each(['begin', 'take', 'end'])('an import of many spaces that is stopped at `%s` can be repeated', async (step) => {
   const spaces = Array.from({ length: 50 }, (_, at) => `${step}/${at}`);
   const lines = ['a', 'b'].flatMap((id) => spaces.map((space) => task({ id, rank: space }, space)));
   let given = 0;
@@ -269,11 +269,6 @@ it.each(['begin', 'put', 'end'])('an import of many spaces that is stopped at `%
 it('rows whose defaults make them too large for one commit are spread over several', async () => {
   await load(Array.from({ length: 200 }, (_, id) => ({ table: 'page', row: { id } })), { space: 'pages' });
   expect(await rowsIn('pages', 'page')).toHaveLength(200);
-});
-
-it('a leader that cannot check a whole file gets no rows', async () => {
-  const older: Give = (space, order) => give(space, { ...order, wantsFindings: undefined });
-  await expect(load([task({ id: 'a' }, 'older')], {}, older)).rejects.toMatchObject({ code: 'nodes-outdated' });
 });
 
 it('a team keeps its ID as a workspace, and can invite with it', async () => {

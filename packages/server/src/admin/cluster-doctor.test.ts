@@ -19,6 +19,7 @@ const status = (nodes: readonly NodeStatus[], more: Partial<ClusterStatus> = {})
   const [votersUp, quorum] = [voters.filter(({ isUp }) => isUp).length, Math.floor(voters.length / 2) + 1];
   return {
     node: 'a', version: '1.0.0', cluster: 'k', standing: 'member', state: 'ready', advice: undefined,
+    stuck: [], brokenLinks: [],
     disputed: undefined,
     configuration: 3, leader: 'a', isLeading: true,
     voters: voters.length, quorum, votersUp, votersLevel: votersUp, votersLost: 0,

@@ -169,7 +169,7 @@ function preferredOf({ preferred, voters }: ClusterStatus): Finding[] {
 
 const STUCK_NAMED_MAX = 5;
 
-function stuckOf({ stuck = [] }: ClusterStatus): Finding[] {
+function stuckOf({ stuck }: ClusterStatus): Finding[] {
   const [first] = stuck;
   if (first === undefined) return [];
   const names = stuck.slice(0, STUCK_NAMED_MAX).map(({ space }) => `'${space}'`).join(', ');
@@ -197,7 +197,7 @@ function movesOf({ moves, count, groups }: PartitionsStatus): Finding[] {
     findings.push({ level: 'ok', code: 'partitions-moving', message });
   } else if (groups === count && count > 2 * moves.nodes.length) {
     const message = 'Each partition has a group of its own, so few commits share a write. `oxbow cluster regroup` makes one ' +
-      'group for each node. Older versions cannot run on the data afterwards.';
+      'group for each node.';
     findings.push({ level: 'ok', code: 'groups-many', message });
   }
   for (const { name, copies } of moves.nodes.filter(({ isDrained }) => isDrained)) {
@@ -307,7 +307,7 @@ function complaintsOf({ isLeaderUnreachable, leader, nodes }: ClusterStatus): Fi
   return [{ level: 'warning', code: 'leader-unreachable', message }];
 }
 
-function brokenLinksOf({ brokenLinks = [], nodes }: ClusterStatus): Finding[] {
+function brokenLinksOf({ brokenLinks, nodes }: ClusterStatus): Finding[] {
   const addressOf = (name: string): string =>
     nodes.find((node) => node.name === name)?.peerAddress ?? name;
   return brokenLinks.map(({ between: [one, other], via }) => {

@@ -45,7 +45,7 @@ export function diagnoseDamage(
 }
 
 function unanswered(node: string): Finding {
-  const message = `'${node}' has not said whether it has found damaged data. It is too busy, or runs an older version. ` +
+  const message = `'${node}' has not said whether it has found damaged data. It may be too busy. ` +
     'Try again, or ask that node itself.';
   return { level: 'warning', code: 'damage-unknown', message };
 }

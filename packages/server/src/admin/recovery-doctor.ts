@@ -23,10 +23,9 @@ export function recoveryText(report: RecoveryReport): string {
     : `The waiting period ended at ${time}.${rest}`);
 }
 
-/** A server of version 0.6 only counts. Names are quoted, because they come from devices. */
-export function recoveryDetails(report: Partial<RecoveryStatus>): string[] {
-  const { spaces = [], awaited = [], differences = [] } = report;
-  const { changed = 0, rejected = 0, unverified = 0 } = report;
+/** Names are quoted, because they come from devices. */
+export function recoveryDetails(report: RecoveryStatus): string[] {
+  const { spaces, awaited, differences, changed, rejected, unverified } = report;
   const quoted = JSON.stringify;
   const lines = spaces.map(([space, count]) => `  ${count} wait in ${space}`);
   if (awaited.length > 0) lines.push('They wait for the work of:');

@@ -7,8 +7,8 @@ import { removePath } from '@oxbow/sdk/internal/disk';
 import type { AppDefinition } from '@oxbow/sdk/internal';
 import { memory, openReplica, OxbowError, server, type Replica } from '@oxbow/sdk/node';
 import { createLogger } from '../drivers/process/log.js';
-import { createServer } from '../host/create-server.js';
-import type { ServerOptions } from '../host/server-options.js';
+import { createNode } from '../host/create-server.js';
+import type { OxbowServer, ServerOptions } from '../host/server-options.js';
 import { settle } from './settle.js';
 import {
   authorized, BACKEND, closeAtOnce, tokenOf, type DeviceOptions, type Devices, type Users,
@@ -110,7 +110,7 @@ export async function testServer<A extends AppDefinition>(
 async function listen(options: ServerOptions) {
   const data = mkdtempSync(join(tmpdir(), 'oxbow-test-'));
   try {
-    const node = createServer({ ...options, data, port: 0, dev: true, followsDate: true });
+    const node: OxbowServer = createNode({ ...options, data, port: 0, dev: true, followsDate: true });
     return { node, data, ...await node.listen() };
   } catch (error) {
     removePath(data);

@@ -187,7 +187,7 @@ export class ClusterData {
   /** Answers a question of another node with data of this node. */
   async give(question: ReadQuestion): Promise<readonly ReadSource[]> {
     switch (question.what) {
-      case 'states': return this.#open(question.groups, question.withPast === true);
+      case 'states': return this.#open(question.groups, question.withPast);
       case 'figures': {
         const figures = await this.#figuresOf(question.groups);
         return [textSource(figures.map((one) => `${JSON.stringify(one)}\n`))];

@@ -36,7 +36,7 @@ test('a node reads data of another node in chunks, and the other node closes the
   let open = 2;
   const given = ['ten bytes.', 'more'].map((text) => ({ ...textSource([text]), close: () => (open -= 1) }));
   const { a } = pair(given);
-  const sources = await a.open('b', { what: 'states', groups: [{ group: 1, slot: 9 }, { group: 2, slot: 9 }] });
+  const sources = await a.open('b', { what: 'states', groups: [{ group: 1, slot: 9 }, { group: 2, slot: 9 }], withPast: false });
   expect(sources.map(({ head }) => head.bytes)).toEqual([10, 4]);
   const [first] = sources;
   if (first === undefined) throw new Error('nothing was opened');

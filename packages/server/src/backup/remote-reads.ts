@@ -27,12 +27,9 @@ export interface WantedState {
 }
 
 export type ReadQuestion =
-  /**
-   * The states of these groups. The answer has one source for each, in the same order. Older nodes
-   * ignore `withPast`, so their states look as if they kept no past.
-   */
+  /** The states of these groups. The answer has one source for each, in the same order. */
   | {
-    readonly what: 'states'; readonly groups: readonly WantedState[]; readonly withPast?: boolean;
+    readonly what: 'states'; readonly groups: readonly WantedState[]; readonly withPast: boolean;
   }
   /** `SpaceFigures` of all spaces in these groups, each as a line of JSON. */
   | { readonly what: 'figures'; readonly groups: readonly number[] }

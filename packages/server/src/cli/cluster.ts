@@ -211,8 +211,7 @@ function partitionsText(seen: PartitionsStatus): string {
     const missing = awaited.length === 0 ? '' : ` This waits for ${awaited.join(', ')}.`;
     return `${text}\nThe cluster is being divided: ${undivided} partitions are still together on one node.${missing}`;
   }
-  const groups = seen.groups === undefined ? '' : ` Groups: ${seen.groups}.`;
-  return moves === undefined ? text : `${text} ${movesText(moves)}${groups}`;
+  return moves === undefined ? text : `${text} ${movesText(moves)} Groups: ${seen.groups}.`;
 }
 
 function movesText({ isAtRest, underWay, waiting, regrouping = 0, nodes }: MovesStatus): string {

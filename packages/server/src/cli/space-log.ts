@@ -1,5 +1,5 @@
 /** `oxbow space log`: answers who has changed a row, from the commits that the server keeps. */
-import { OxbowError, type SpaceId } from '@oxbow/sdk/internal';
+import type { SpaceId } from '@oxbow/sdk/internal';
 import type { CommitLine, LogStart, WrittenRow } from '../backup/commit-lines.js';
 import type { Lines } from '../backup/space-figures.js';
 import { table } from './table.js';
@@ -22,7 +22,7 @@ export interface SpaceLog {
 
 const ROWS_SHOWN_MAX = 3;
 
-/** Undefined: there is no such space. Errors: `nodes-outdated`, and those of `read`. */
+/** Undefined: there is no such space. Errors: those of `read`. */
 export async function findCommits(
   read: ReadLog, space: SpaceId, { row, user }: LogFilter,
 ): Promise<SpaceLog | undefined> {
@@ -57,9 +57,7 @@ async function readLog(
     if (start === undefined) start = JSON.parse(line) as LogStart;
     else take(JSON.parse(line) as CommitLine);
   }
-  if (start?.earlier !== undefined) return start;
-  // An older node answers with the figures of the space.
-  throw new OxbowError('nodes-outdated', `The node that has '${space}' is too old to send its log. Update all nodes.`);
+  return start;
 }
 
 /** `readline` would also end a line at U+2028, which a user's text may contain. */

@@ -16,10 +16,7 @@ export interface Claims {
   readonly spaces: Readonly<Record<string, 'r' | 'w' | 'rw' | 'all' | 'ask'>>;
   /** When the token expires, in milliseconds since 1970. If this is missing, it never expires. */
   readonly expiresAtMs?: number;
-  /**
-   * The claims for the app's `server` rules, as a JSON string. Nodes of an older version don't
-   * forward them.
-   */
+  /** The claims for the app's `server` rules, as a JSON string. */
   readonly payload?: string;
 }
 

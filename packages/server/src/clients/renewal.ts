@@ -6,7 +6,7 @@
  * The present token is checked first, because an `authorize` callback then gives the new rights
  * without any help of the client. A signed token always says the same, so the client is then asked
  * for a fresh one. A client that does not show one in time is disconnected, as if its token had
- * expired. Older clients get their fresh token in that way.
+ * expired.
  */
 import type { Hello } from '@oxbow/sdk/internal';
 

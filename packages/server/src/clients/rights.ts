@@ -74,8 +74,8 @@ function gives(right: 'all' | 'ask', space: SpaceId, { spaces }: Claims): boolea
 const HIDDEN = '\n';
 
 /**
- * Returns the rights as other nodes get them, in a forwarded connection or a certificate. Older
- * nodes would take `ask` for a right. So such an entry gets a pattern that matches no space.
+ * Returns the rights as other nodes get them, in a forwarded connection or a certificate. An entry
+ * with `ask` gets a pattern that matches no space, because stored certificates have that form.
  */
 export const packRights = (spaces: Claims['spaces']): Claims['spaces'] =>
   renameAsked(spaces, (pattern) => HIDDEN + pattern);
@@ -93,7 +93,7 @@ export const mayGiveRead = (space: SpaceId, claims: Claims): boolean =>
   includesRead(rightTo(space, claims)) || asks(space, claims);
 
 export interface RenewedClaims extends Claims {
-  /** The entries of earlier tokens that `reauthorize` has taken away. Older leaders ignore them. */
+  /** The entries of earlier tokens that `reauthorize` has taken away. */
   readonly taken?: Claims['spaces'];
 }
 

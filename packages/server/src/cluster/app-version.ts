@@ -1,6 +1,6 @@
 /**
  * Each node tells the others its version as a text. The version of its app is the build metadata of
- * that text, as in `0.4.0+app.3`, so that released nodes pass it on without knowing it.
+ * that text, as in `0.12.0+app.3`.
  */
 import { hasSteps, type AppDefinition } from '@oxbow/sdk/internal';
 

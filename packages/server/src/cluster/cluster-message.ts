@@ -49,13 +49,12 @@ export interface Announcement {
   readonly version: string;
   /**
    * The members of the node's cluster, as far as it knows them. So a new node needs to know only
-   * one of them to find the others. Undefined: the node belongs to no cluster, or its version does
-   * not report this.
+   * one of them to find the others. Undefined: the node belongs to no cluster.
    */
   readonly members: readonly Member[] | undefined;
   /**
    * True if the node belongs to no cluster but has data, such as a restored backup. Undefined: it
-   * has none, or its version does not report this.
+   * has none.
    */
   readonly wasGivenState?: true | undefined;
   /** The newest format of log entries that the node can read (log/log-format.ts). Undefined: 0. */
@@ -64,9 +63,9 @@ export interface Announcement {
   readonly labels?: NodeLabels | undefined;
   /** The zone in which the node wants the leaders. Undefined: in any. */
   readonly preferZone?: string | undefined;
-  /** True if the node understands questions about its clock. Undefined: it does not. */
+  /** Only nodes of 0.11 read this. They ask no other node for its clock. */
   readonly tellsTime?: true | undefined;
-  /** True if the node understands relay frames (relayed-links.ts). Undefined: it does not. */
+  /** Only nodes of 0.11 read this. They send no other node a relay frame (relayed-links.ts). */
   readonly relays?: true | undefined;
   /** True if the node has copies of files, and wants the link for them. Undefined: it has none. */
   readonly keepsFiles?: true | undefined;
@@ -113,7 +112,7 @@ export interface Position {
   readonly stuck?: readonly StuckSpaceOfGroup[] | undefined;
   /** The links of the node that pass through a third one. Undefined: none. */
   readonly detours?: readonly Detour[] | undefined;
-  /** The logs of the node's partitions. Undefined if it has none, or is too old to report them. */
+  /** The logs of the node's partitions. Undefined if it has none. */
   readonly logs?: readonly LogPosition[] | undefined;
 }
 
@@ -164,7 +163,7 @@ export type ClusterMessage =
   /** Passes an operator's order on to the leader, if another node has received it. */
   | OrderMessage
   | ({ readonly kind: 'order-result'; readonly tag: number } & OrderResult)
-  /** Asks a timekeeper for its clock, or answers. Sent only to nodes that tell the time. */
+  /** Asks a timekeeper for its clock, or answers. */
   | TimeMessage;
 
 type OrderMessage = { readonly kind: 'order'; readonly tag: number } & (
@@ -223,8 +222,6 @@ function announcementOf(fields: Fields): Announcement | undefined {
     kind: 'announce', id, peerAddress, clientUrl, standing, cluster, list, version, members,
     wasGivenState, logFormat, labels: labelsIn(fields['labels']),
     preferZone: isText(fields['preferZone']) ? fields['preferZone'] : undefined,
-    tellsTime: fields['tellsTime'] === true || undefined,
-    relays: fields['relays'] === true || undefined,
     keepsFiles: fields['keepsFiles'] === true || undefined,
   };
 }
@@ -312,6 +309,7 @@ function timeOf(fields: Fields): ClusterMessage | undefined {
   const wall = wallAheadUs as number;
   const wallErrorUs = isCount(fields['wallErrorUs']) ? fields['wallErrorUs'] : undefined;
   const guessUs = isCount(fields['guessUs']) ? fields['guessUs'] : undefined;
+  if (clockUs === undefined && guessUs === undefined) return undefined;
   return {
     kind: 'time-answer', tag, clockUs, guessUs, wallAheadUs: wall, wallErrorUs, listNumber: number,
     newerList,

@@ -74,7 +74,7 @@ describe('messages between the nodes of a cluster', () => {
       { kind: 'order', tag: 4, what: 'remove', name: 'b' }, { kind: 'order', tag: 4, what: 'drain', name: 'b' },
       { kind: 'order-result', tag: 4, code: 'done', message: "'b' is removed." },
       { kind: 'time-question', tag: 5, listNumber: -1 },
-      { kind: 'time-answer', tag: 5, clockUs: undefined, wallAheadUs: 0, listNumber: 1, newerList: undefined },
+      { kind: 'time-answer', tag: 5, clockUs: undefined, guessUs: 7, wallAheadUs: 0, listNumber: 1, newerList: undefined },
       { kind: 'time-answer', tag: 5, clockUs: 1.7e15, wallAheadUs: -3, wallErrorUs: 9, listNumber: 0, newerList: { number: 0, ids: [id] } },
     ] as const;
     for (const message of [announce, ofGroup, given, form, position, troubled, ...exchanges]) {

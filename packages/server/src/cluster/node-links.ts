@@ -12,7 +12,7 @@ import type { Detour } from './cluster-message.js';
 export type NodeChannel = 'control' | 'bulk' | 'passed' | 'files';
 
 export const nodeChannels: readonly NodeChannel[] = ['control', 'bulk', 'passed'];
-/** A cluster without partitions dials only these. Older nodes do not know the others. */
+/** A cluster without partitions dials only these. */
 export const oldChannels: readonly NodeChannel[] = ['control', 'bulk'];
 /** `files` is dialled only after `wantFiles`. */
 export const allChannels: readonly NodeChannel[] = [...nodeChannels, 'files'];
@@ -65,8 +65,8 @@ export interface NodeLinks {
    */
   want(nodes: ReadonlyMap<string, string>): void;
   /**
-   * Says whether to dial this wanted node on the channel `files`, too. An older node would refuse
-   * that. Default: the links need not be told.
+   * Says whether to dial this wanted node on the channel `files`, too. Default: the links need
+   * not be told.
    */
   wantFiles?(name: string, isWanted: boolean): void;
   /**

@@ -59,8 +59,8 @@ it('if a replica returns after a long time, its old updates are not executed aga
   const settled = { id: { replica: first.replica, seq: 1 }, lamport };
   for (let n = 0; n < 12; n++) run(server, `run-${n}`);
   const again = server.restarted();
-  // This client has all commits, but the server never listed the retired replica to it. It has an
-  // older version, which refuses the next commit of such a replica.
+  // This client has all commits, but the server never listed the retired replica to it. If it
+  // refuses the next commit of that replica, it gets all rows again.
   const reader = again.client('reader', 'late').open('team', headOf(again));
   const held = headOf(again);
   const back = again.client('old', 'robot').open('team', { history: 'history-1', csn: 1 });

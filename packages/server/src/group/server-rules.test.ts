@@ -25,7 +25,7 @@ describe('a rule under `server`', () => {
     expect(sign(server.client('b', 'ann', as('clerk')).open('team'))?.outcome.kind).toBe('rejected');
   });
 
-  it('gets no claims if an older node has checked the token', () => {
+  it('gets no claims if the node that has checked the token forwards none', () => {
     const ann = new TestServer().start().client('a', 'ann').open('team');
     expect(sign(ann)?.outcome).toMatchObject({ code: 'no-claims' });
   });

@@ -82,8 +82,6 @@ export class SpaceFeed implements Holder {
    * brought some since. With all rows it must learn which of these are committed.
    */
   #held: readonly ReplicaId[] = NONE;
-  /** True if the client has an older version, which refuses the commits of unlisted replicas. */
-  #needsActive = false;
   /**
    * True if the client must get all rows next, although the commits that it lacks are still in
    * memory.
@@ -361,8 +359,7 @@ export class SpaceFeed implements Holder {
     // A client with peers, whose id is made from a key, decides by itself whether the update of
     // another device is new.
     const { writers } = this.#actor;
-    const needsActive = this.#needsActive || isOfKey(replica);
-    return [...needsActive ? writers.active() : writers.listedTo(user), ...tabIdsOf(replica)];
+    return [...isOfKey(replica) ? writers.active() : writers.listedTo(user), ...tabIdsOf(replica)];
   }
 
   receiveCommits(): Reception {
@@ -411,15 +408,14 @@ export class SpaceFeed implements Holder {
   }
 
   /**
-   * Called when the client refuses commits of a replica that the server has not listed to it. The
-   * client then gets all rows again, with a list that includes that replica. Returns false if
+   * Called when the client refuses a commit that doesn't follow the last one that it knows of that
+   * replica. The client then gets all rows again, with a new list of replicas. Returns false if
    * nothing has changed since the last time.
    */
   oweBase(): boolean {
     const { chosenCsn } = this.#actor;
     if (chosenCsn <= this.#owedAtCsn) return false;
     this.#owedAtCsn = chosenCsn;
-    this.#needsActive = true;
     this.#isBaseOwed = true;
     return true;
   }

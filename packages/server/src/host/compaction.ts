@@ -31,7 +31,7 @@ const ASK_EVERY_MS = 250;
 const BETWEEN_STEPS_MS = 1_000;
 const RUNNING: CompactionState = { kind: 'running' };
 const NO_ANSWER: CompactionState = {
-  kind: 'failed', message: 'It does not answer. Start it, or update it if its version is older.',
+  kind: 'failed', message: 'It does not answer. Start it.',
 };
 
 export class Compaction {

@@ -110,12 +110,6 @@ export interface ServerOptions {
    */
   readonly resetTime?: boolean;
   /**
-   * `serverNow` follows a jump of the date at once, instead of doubting it.
-   * @deprecated Only for `testServer`. It may change at any time.
-   * @hidden
-   */
-  readonly followsDate?: boolean;
-  /**
    * The cluster that this server belongs to. By default, the server forms a cluster of one, which
    * others can join later.
    */

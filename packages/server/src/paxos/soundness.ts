@@ -105,7 +105,7 @@ function isSoundPromise(
   { limits, chosenSlot }: SoundnessOptions,
 ): boolean {
   if (!isCount(part) || !isCount(chosenUpTo) || !isCount(trimmedUpTo)) return false;
-  // A server of an older version that has lost its tables knows few slots as chosen, and so lists
+  // A server that has lost its tables may know few slots as chosen, and so list
   // many more than usual. But its list is complete, and a member never accepts a value more than
   // `aheadSlotsMax` slots ahead. So the gaps in the list are limited.
   let slotMax = Math.max(chosenUpTo, chosenSlot) + part + limits.aheadSlotsMax;

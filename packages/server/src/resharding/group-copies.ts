@@ -10,7 +10,7 @@ import { COPY_SLOT } from '../cluster/placement/partition-map.js';
 import type { Logger } from '../drivers/process/log.js';
 import { GroupPart, groupRecord } from '../store/lmdb/group-part.js';
 import {
-  metaRecord, metaRecords, placeIn, slotsLayoutRecord, type KeyedRecord,
+  metaRecord, metaRecords, placeIn, type KeyedRecord,
 } from '../store/lmdb/lmdb-environment.js';
 import type { LmdbStore, Reading } from '../store/lmdb/lmdb-store.js';
 import type { StateFile } from '../store/lmdb/state-file.js';
@@ -66,11 +66,6 @@ export class GroupCopies implements GroupStates {
 
   stored(done: (groups?: ReadonlySet<number>) => void): void {
     this.#answer(async () => new Set(await this.#parts.states.stored()), done);
-  }
-
-  lockOutOlder(): void {
-    const { system } = this.#parts;
-    this.#answer(() => system.inTurn(() => system.write([slotsLayoutRecord()])), () => undefined);
   }
 
   async #round(plan: CopyPlan): Promise<RoundEnd> {

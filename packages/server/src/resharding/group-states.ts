@@ -18,6 +18,4 @@ export interface GroupStates {
   discard(group: number): void;
   /** The groups whose states are on this disk, without group 0. */
   stored(done: (groups?: ReadonlySet<number>) => void): void;
-  /** From now on, programs that know no groups with several slots refuse the data of this node. */
-  lockOutOlder(): void;
 }

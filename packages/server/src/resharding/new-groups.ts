@@ -6,8 +6,8 @@
  * - A node that stops while it copies begins again, because only a complete copy counts.
  * - A node that comes back after the regrouping has ended starts its member without a state. The
  *   member can vote, and gets a snapshot from another member.
- * - The first releases with partitions wrote no intention into the map, but at once gave each slot
- *   of group 0 a row without `slots`. Such a group is copied as long as group 0 has its spaces.
+ * - A stored map may have no intention, but a row without `slots` for each slot that group 0
+ *   had. Such a group is copied as long as group 0 has its spaces.
  */
 import { nameOfMember } from '../cluster/node-name.js';
 import { runningRows, type Progress } from '../cluster/placement/intention.js';

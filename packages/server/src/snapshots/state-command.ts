@@ -16,10 +16,7 @@ export interface CheckCommand {
 export const COMMAND_TAG = 0;
 
 const OBJECT_BEGINS = 0x7b;
-/**
- * Do not remove `of`. Without it, older versions of the server would calculate a different
- * checksum.
- */
+/** Do not remove `of`. Without it, a node of 0.11 would calculate a different checksum. */
 const CHECK_TEXT = '{"kind":"check-state","of":"shared"}';
 
 export function encodeCommand(): Uint8Array {

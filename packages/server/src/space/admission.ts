@@ -172,7 +172,7 @@ export class Admission {
    * If the author has never received a commit, the update may have been made before or after the
    * deletion. It counts as made before, if its replica wrote to the space then and has not since,
    * or if the author's clock says so. An update that is sent again under a new id says which commit
-   * its author had at first. Older clients do not say that, so its time counts, too.
+   * its author had at first. One that was stored without `dates` doesn't, so its time counts, too.
    */
   #isForDeleted(update: Update, now: number): boolean {
     const { space, history } = this.#parts;

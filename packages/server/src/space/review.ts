@@ -252,7 +252,7 @@ export class Review {
     const { outcome, rows, csns = {}, at = 0 } = update.context.was ?? {};
     if (outcome === undefined || decision.steps === undefined) return undefined;
     if (!isSameOutcome(outcome, decision.outcome)) return 'result';
-    // A backend of version 0.7 sends the ends of its jobs again, which now do nothing.
+    // Stored updates that end jobs with `workReturns` come back, and do nothing.
     if (this.#isText(update) || isCoordination(update.name)) return 'same';
     if (rows === undefined) return 'unverified';
     const written = new Map<string, readonly Effect[]>([[this.#parts.space, decision.effects]]);

@@ -6,6 +6,7 @@
  *
  * `now` is always the monotonic clock of this node, in microseconds.
  */
+import { invariant } from '@oxbow/sdk/internal';
 import type { MemberId } from '../paxos/data/ballot.js';
 import { Ceiling } from './ceiling.js';
 import { civilTimeOf, type CivilTime } from './civil-time.js';
@@ -235,9 +236,10 @@ export class TimeMachine {
     if (answer.newerList !== undefined) this.configured(answer.newerList, now);
     const samples = this.#samples.get(from);
     if (samples === undefined) return;
-    // Older programs do not tell their guesses. They count as agreeing with this node.
-    if (answer.clockUs === undefined) samples.addSilence(answer.guessUs ?? this.#dateUs(now), now);
-    else {
+    if (answer.clockUs === undefined) {
+      invariant(answer.guessUs !== undefined, 'a silent clock tells its guess');
+      samples.addSilence(answer.guessUs, now);
+    } else {
       samples.add(askedAt, answer.clockUs, now);
       samples.wall = { aheadUs: answer.wallAheadUs, errorUs: answer.wallErrorUs };
     }

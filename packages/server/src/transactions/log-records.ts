@@ -7,9 +7,6 @@
  *     ["home/ann",1]                                        from here on an ordinary batch
  *     {"csn":7,…}
  *
- * Older programs stop at such an entry with `log-newer`. So write one only if all members can read
- * format 4 (log/log-format.ts).
- *
  * The parts of an entry take effect in this order: all records except `prepared`, the commits, and
  * then `prepared`. So nothing else of a space may follow its `prepared` in the same entry.
  */

@@ -60,10 +60,7 @@ export interface Made {
   } | undefined;
 }
 
-/**
- * What a space must know of an update that uses it and has another home. Older versions of the
- * server send none of this.
- */
+/** What a space must know of an update that uses it and has another home. */
 export interface Visit {
   /** Shows whether the space was deleted after the update was made. */
   readonly made?: Made | undefined;
@@ -170,12 +167,11 @@ export type OrderMessage = {
   readonly space: SpaceId;
   readonly id: UpdateId;
   /**
-   * Answer only if the app's `access` lets these users read the space. The answer repeats them, and
-   * that of an older node does not count.
+   * Answer only if the app's `access` lets these users read the space. The answer repeats them.
    */
   readonly readers?: readonly string[] | undefined;
 } & (
-  /** `at`: see `Predecessor.at`. Older nodes neither send nor read it. */
+  /** `at`: see `Predecessor.at`. */
   | { readonly kind: 'awaits'; readonly home: SpaceId; readonly at?: number | undefined }
   /** `provedAt`: the `at` of the question if `SpaceActor.provesRunUpTo` holds, or else null. */
   | { readonly kind: 'settled'; readonly standing: Standing; readonly provedAt?: number | null }

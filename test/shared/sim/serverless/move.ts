@@ -123,7 +123,7 @@ export class Move {
     const id = createHash('sha256').update(file).digest('hex');
     for (const { name, outcomesSince, lines, version } of spaces) {
       const give = (step: ImportOrder['step'], from: number, count = 0): void => {
-        const order = { step, id, from, version, outcomesSince, lines: lines.slice(from, from + count), dates: 'text' } as const;
+        const order = { step, id, from, version, outcomesSince, lines: lines.slice(from, from + count), dates: 'text', origin: 'exported' } as const;
         const answer = this.#await<object>('the import', (done) => servers.import(spaceId(name), order, done));
         if ('code' in answer) throw new Violation(PROMISE, `${step} of ${name}: ${JSON.stringify(answer)}`);
       };

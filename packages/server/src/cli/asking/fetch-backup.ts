@@ -9,7 +9,7 @@ export async function fetchBackup(
   try {
     return await readNode(node, { path: `/cluster/backup${query}`, waitMs: Infinity });
   } catch (cause) {
-    // No node has answered. Released programs know only one code for that.
+    // No node has answered. A script that takes backups needs only one code for that.
     const isAway = cause instanceof OxbowError && ['node-unreachable', 'not-found'].includes(cause.code);
     throw isAway ? new OxbowError('backup-failed', cause.message, { cause: cause.cause }) : cause;
   }

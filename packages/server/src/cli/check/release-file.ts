@@ -120,7 +120,7 @@ export function releaseIn(json: unknown): Release {
       ...partIn(mutation),
     })),
   };
-  // Files of Oxbow 0.8 have no fingerprint.
+  // A stored file may have no fingerprint.
   if ('fingerprint' in json && json['fingerprint'] !== fingerprintOf(json)) {
     throw new Error('it doesn\'t match its fingerprint, so it was edited by hand or merged from two branches');
   }

@@ -29,8 +29,6 @@ export async function eraseFiles(
       return;
     } catch (error) {
       if (!(error instanceof OxbowError)) throw error;
-      // This is the answer of a node that is too old to have files.
-      if (error.code === 'method-not-allowed') return;
       if (attempt === ATTEMPTS || error.code === 'node-unreachable') {
         return warn(space, `${error.message} ${step === 'sweep' ? LATER : 'Run this command again.'}`);
       }

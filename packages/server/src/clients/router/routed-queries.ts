@@ -32,7 +32,7 @@ const NO_LEADER = {
 /** In a rolling upgrade, the leader will soon be another one. */
 const OUTDATED = {
   code: 'server-outdated', isPassing: true,
-  message: 'The server that leads this space is too old for queries, or its app has none. Update it.',
+  message: 'The server that leads this space runs an app without queries. Deploy the app there, too.',
 };
 
 export class RoutedQueries {

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
-  encodeCall, encodeMessage, encodePeerMessage, encodeUpdate, signableKey, signableUpdate,
+  encodeMessage, encodePeerMessage, encodeUpdate, signableKey, signableUpdate,
   type CertificateMessage, type PeerMessage,
 } from '@oxbow/sdk/internal';
 import { nodeLimits } from '../limits.js';
@@ -230,17 +230,6 @@ describe('the router of a node', () => {
     expect(ann.all('fail')).toMatchObject([{ code: 'not-leader', space: 'a/1', retryMs: 0 }]);
     ann.open('a/1');
     expect(ann.all('fail')).toHaveLength(1);
-  });
-
-  it('refuses a call for a leader that has not announced calls, and would not know its key', () => {
-    const router = new TestRouter();
-    // A leader announces calls only if the hello names them, so this one looks like an older one.
-    const ann = router.client('r1').open('a/1');
-    const call = { kind: 'call', space: spaceOf('a/1'), id: 1, replica: ann.replica, name: 'add', version: 1, args: add('x') } as const;
-    router.machine.frame(ann.link, encodeCall(call), router.now);
-    router.settle();
-    expect(router.called).toMatchObject([{ code: 'nodes-outdated' }]);
-    expect([ann.entries('a/1'), router.closed.size]).toEqual([[], 0]);
   });
 
   it('tells the client after two seconds that a group has no leader', () => {

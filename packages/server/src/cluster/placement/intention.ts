@@ -93,7 +93,3 @@ export const busyGroups = (
 /** The rows of all groups that run, also of those that have just given their last slot away. */
 export const runningRows = ({ rows, intentions = [] }: PartitionMapRows): readonly PartitionRow[] =>
   [...rows, ...intentions.flatMap(({ emptied }) => emptied)];
-
-/** True if the map has a form that programs before `SLOTS_FORMAT` would misread. */
-export const needsSlotsFormat = ({ rows, lastGroup, mayRegroup }: PartitionMapRows): boolean =>
-  mayRegroup === true || lastGroup !== undefined || rows.some(({ slots }) => slots !== undefined);

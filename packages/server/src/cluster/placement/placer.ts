@@ -38,7 +38,7 @@ export interface Placement {
   readonly reports: ReadonlyMap<number, GroupReport>;
   /** Nodes that have been out of reach for a while. They get no copies. */
   readonly away: ReadonlySet<string>;
-  /** False: the groups keep their slots, because older programs must still read the map. */
+  /** False: the groups keep their slots, until an operator runs `oxbow cluster regroup`. */
   readonly mayRegroup: boolean;
   /** Groups that are being split or merged. */
   readonly busy: ReadonlySet<number>;

@@ -54,7 +54,7 @@ export interface NodeStatus {
   readonly peerAddress: string | undefined;
   readonly clientUrl: string | undefined;
   readonly version: string | undefined;
-  /** Undefined: the node is down, or too old to tell it. */
+  /** Undefined: the node is down. */
   readonly appVersion?: number | undefined;
   readonly chosenSlot: number | undefined;
   readonly appliedSlot: number | undefined;
@@ -62,7 +62,7 @@ export interface NodeStatus {
   readonly lagSlots: number | undefined;
   /**
    * The logs of the server's partitions, whereas the three figures above describe only the system
-   * group. Undefined if it has no partitions, is down, or is too old to report them.
+   * group. Undefined if it has no partitions, or is down.
    */
   readonly logs?: readonly LogStatus[] | undefined;
   /** True if the server has lost its tables and has not received a copy yet. */
@@ -118,11 +118,10 @@ export interface ClusterStatus {
   readonly nodes: readonly NodeStatus[];
   /**
    * Spaces that take no updates because an update over several spaces is not settled. The group of
-   * its first space must decide, and does not answer. Undefined: the node is too old to say it.
+   * its first space must decide, and does not answer.
    */
-  readonly stuck?: readonly StuckSpaceOfGroup[];
-  /** Undefined: the node is too old to say it. */
-  readonly brokenLinks?: readonly BrokenLink[];
+  readonly stuck: readonly StuckSpaceOfGroup[];
+  readonly brokenLinks: readonly BrokenLink[];
   /** True if clients keep saying that they cannot reach the leader. */
   readonly isLeaderUnreachable?: true | undefined;
   /** This node's `--prefer-zone`, with the running members that stand there and prefer it, too. */

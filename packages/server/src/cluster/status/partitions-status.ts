@@ -11,8 +11,8 @@ import type { MovesStatus } from '../placement/moves.js';
 export interface PartitionsStatus {
   /** The partitions of the cluster. 0: they are not made yet. */
   readonly count: number;
-  /** How many groups have them. Older nodes do not say it, and have one for each partition. */
-  readonly groups?: number;
+  /** How many groups have them. */
+  readonly groups: number;
   /**
    * When an existing cluster gets partitions, its spaces move into them step by step. This is the
    * number of partitions that still wait for that. One node leads all their spaces.
@@ -46,9 +46,9 @@ export interface PartitionsStatus {
   readonly worst: GroupStatus | undefined;
   /** Says why this node's `--together` has no effect. Undefined: it has, or it was not given. */
   readonly togetherIgnored?: string | undefined;
-  /** The regroupings that are under way. Older nodes do not say it. */
+  /** The regroupings that are under way. */
   readonly regroupings?: readonly RegroupingStatus[];
-  /** Where all partitions of the cluster are. Older nodes do not report it. */
+  /** Where all partitions of the cluster are. */
   readonly map?: readonly PlacedGroup[];
 }
 

@@ -50,7 +50,7 @@ export interface ConnectionOptions {
  * Up to this size, it is cheaper to copy all frames into one buffer than to write them separately.
  */
 const COPIED_BYTES_MAX = 64 * 1024;
-/** A ping has the time when it was sent, and then the ticket. Older nodes ignore the ticket. */
+/** A ping has the time when it was sent, and then the ticket. */
 const TIME_BYTES = 8;
 const TICKET_BYTES = 16;
 

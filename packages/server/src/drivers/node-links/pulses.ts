@@ -4,8 +4,8 @@
  * own to each linked node, and sends a pulse whenever the watchdog says that the main thread is
  * still at work (docs/internals/app-code.md).
  *
- * A pulse is a ticket that the other node has sent with its pings. So it needs no greeting, counts
- * only as long as that link is open, and never goes to an older node that would not know it.
+ * A pulse is a ticket that the other node has sent with its pings. So it needs no greeting, and
+ * counts only as long as that link is open.
  */
 import type { ConnectionOptions } from 'node:tls';
 import { Worker } from 'node:worker_threads';

@@ -50,8 +50,6 @@ export function movingInMemory(parts: MemoryStates): GroupStates {
     }),
     discard: (group) => void copies.delete(group),
     stored: (done) => later(() => done(new Set([...stored()].filter((group) => group > 0)))),
-    // No older program reads these states.
-    lockOutOlder: () => undefined,
   };
 }
 

@@ -180,7 +180,6 @@ export async function openParts(options: PartsOptions): Promise<OpenParts> {
     };
     const state = new StateFile({
       ...kept, kind: 'state', path: join(data, 'state'), isTimed: door !== undefined,
-      sharesLog: isPartitioned,
       onDamaged: (error, space) => engine.damaged(error, 'state', space),
     });
     files.push(state);
@@ -217,7 +216,6 @@ export async function openParts(options: PartsOptions): Promise<OpenParts> {
       setAside: (refill) => logger.log('error', 'data-set-aside', { folder: setAside(data, refill) }),
       fsyncMs: () => fsyncMs,
       loneTime: time ? undefined : loneTime(gaps, logger),
-      stampsEntries: time !== undefined || historyMs > 0,
       clock: systemClock,
       sleepWatch: sleepViews,
       nap: naps(monotonicMs),

@@ -110,10 +110,10 @@ function answerOf({ failure, pieces, isMember, status }: Fields): Answer {
 
 function statusOf(fields: Fields): CopiesStatus | undefined {
   const { missing, stranded, lost, leaving, ...flags } = fields;
-  if (!isCount(missing) || !isCount(lost) || !isCount(leaving)) return undefined;
+  if (!isCount(missing) || !isCount(stranded)) return undefined;
+  if (!isCount(lost) || !isCount(leaving)) return undefined;
   return {
-    // Older nodes do not count the stranded files.
-    missing, stranded: isCount(stranded) ? stranded : missing, lost, leaving,
+    missing, stranded, lost, leaving,
     isChecked: flags['isChecked'] === true, hasPartitions: flags['hasPartitions'] === true,
   };
 }

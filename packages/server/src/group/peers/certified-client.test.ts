@@ -603,7 +603,7 @@ describe('certificates with the right ask', () => {
       .toEqual([{ kind: 'applied' }, { kind: 'rejected', code: 'forbidden' }]);
   });
 
-  it('have no entry that an older server would take for a right', () => {
+  it('have no entry with `ask` as its right', () => {
     const { ann, certifier } = team();
     const { rights, replica, issuedAt } = decodeCertificate(ann.certificate.text);
     expect(JSON.parse(certifier.unseal(rights, `team ${replica} ${issuedAt}`) ?? '')).toEqual({ '\nteam': 'ask' });

@@ -5,10 +5,7 @@
 import { exactJson } from '@oxbow/sdk/internal';
 import type { Claims } from '../../clients/outputs.js';
 
-/**
- * The key under which the claims stand among the rights. No space has this name, so a node of an
- * older version reads the same rights.
- */
+/** The key under which the claims stand among the rights. No space has this name. */
 const PAYLOAD = '';
 
 /** Leaves room for the rest of a certificate, and for one that its holder vouches for. */

@@ -108,7 +108,7 @@ describe('commits on their way into the replicated log', () => {
     expect(spaces).toEqual([['a 1,2,3'], ['a 4', 'b 1', 'c 1'], ['a 5']]);
   });
 
-  it('stop older programs if they belong to an update that was made in another group', () => {
+  it('get the mark for parts if they belong to an update that was made in another group', () => {
     const { pipeline, add, proposed } = bench();
     add(a, entryAt(1));
     add(a, { ...entryAt(2), of: { space: b, csn: 7, id: { replica: replicaOf('r'), seq: 1 } } });

@@ -197,8 +197,8 @@ export class Pipeline {
 
   /** Adds a commit. `chars` is its length as text. */
   add(space: SpaceId, entry: CommitEntry, chars: number, now: number): void {
-    // The commit may belong to an update of another group. Older programs would drop `of`, so the
-    // slot needs a mark that stops them.
+    // The commit may belong to an update of another group. Only a batch with the mark for parts
+    // may have `of` (log/log-format.ts).
     if (entry.of !== undefined) return this.addTogether([{ space, entry, chars }], now);
     const last = this.#unsealed;
     const isOpen = last !== undefined &&

@@ -279,26 +279,6 @@ test('when the node has no room for watches, the users with the most give one up
   expect(greedy.flatMap(({ answers }) => answers.filter((answer) => 'code' in answer))).toEqual([{ code: 'server-busy' }]);
 });
 
-test('the watches of devices take turns on a full node, and leave room for a backend', () => {
-  const { pass, connect } = scene(namesOf(10));
-  const devices = Array.from({ length: 514 }, (_, n) => connect(`device-${n}`));
-  const watch = (n: number, id: number): void => devices[n]?.own.ask(id, { pattern: '*', turn: 0, yields: true });
-  const busy = (): number[] => devices.flatMap(({ answers }, n) => (answers.some((answer) => 'code' in answer) ? n : []));
-  for (const [n, device] of devices.entries()) {
-    device.state.isReading = false;
-    if (n <= 512) watch(n, 1);
-  }
-  const backend = connect('backend');
-  backend.ask();
-  pass(10);
-  expect([busy(), backend.heads.size]).toEqual([[512], 10]);
-
-  pass(10, 1_000);
-  watch(513, 1);
-  pass(10);
-  expect([busy(), devices[513]?.news().length]).toEqual([[0, 512], 1]);
-});
-
 test('a user who ends each watch at once cannot pile up questions at the leaders', () => {
   const { pass, connect } = scene(namesOf(10));
   const [eve, ann] = [connect('eve'), connect()];

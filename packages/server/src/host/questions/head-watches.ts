@@ -22,10 +22,7 @@ export interface HeadWatchesParts extends HeadWatchParts {
 /** Each watch of a pattern costs every leader some work for each commit. */
 const PER_USER_MAX = 64;
 const ALL_MAX = 512;
-/**
- * Those of older devices (`HeadsQuestion.yields`) have as many places again. If there are more,
- * they take turns, and each keeps its place for at least this long.
- */
+/** If lists have to take turns, each keeps its place for at least this long. */
 const TURN_MS = 10_000;
 /**
  * A question outlives its watch: the store still reads the list, and the leader waits up to two
@@ -44,9 +41,6 @@ export class HeadWatches {
   /** With their users. */
   readonly #all = new Map<HeadWatch, Claims['user']>();
   readonly #shares = new Shares<HeadWatch>(1);
-  /** The watches that yield, the oldest first, each with whether its turn is over. */
-  readonly #yielding = new Map<HeadWatch, { isServed: boolean }>();
-  readonly #yieldingShares = new Shares<HeadWatch>();
   readonly #lists = new Map<ListWatch, { readonly user: Claims['user']; isServed: boolean }>();
   readonly #listShares = new Shares<ListWatch>();
   /** How many names the lists have: those of each user, and all. */
@@ -66,7 +60,7 @@ export class HeadWatches {
     const parts = { ...this.#parts, questions: this.#countedFor(claims.user) };
     let highestId = -1;
     const begin = (id: number, question: HeadsQuestion): HeadWatch | ListWatch | undefined => {
-      const { turn, pattern, yields = false } = question;
+      const { turn, pattern } = question;
       const isNew = turn === 0 && id > highestId;
       highestId = Math.max(highestId, id);
       if (!isNew) return void send(id, { code: 'watch-ended' });
@@ -89,15 +83,11 @@ export class HeadWatches {
           own.delete(id);
           this.#all.delete(watch);
           this.#shares.delete(claims.user, watch);
-          this.#yielding.delete(watch);
-          this.#yieldingShares.delete(claims.user, watch);
-          cancelTurn?.();
         },
       });
       own.set(id, watch);
       this.#all.set(watch, claims.user);
-      (yields ? this.#yieldingShares : this.#shares).add(claims.user, watch);
-      const cancelTurn = yields ? this.#beginTurn(watch) : undefined;
+      this.#shares.add(claims.user, watch);
       return watch;
     };
     return {
@@ -163,30 +153,13 @@ export class HeadWatches {
     };
   }
 
-  /** Returns a function that cancels the timer. */
-  #beginTurn(watch: HeadWatch): () => void {
-    const turn = { isServed: false };
-    this.#yielding.set(watch, turn);
-    return this.#parts.clock.after(TURN_MS, () => { turn.isServed = true; });
-  }
-
-  /** The oldest watch that yields makes room, if it has had its turn. */
-  #makeTurnFor(user: Claims['user']): boolean {
-    if (this.#yieldingShares.countOf(user) >= PER_USER_MAX) return false;
-    if (this.#yielding.size < ALL_MAX) return true;
-    const [[oldest, turn] = []] = this.#yielding;
-    if (turn?.isServed === true) oldest?.end('server-busy');
-    return this.#yielding.size < ALL_MAX;
-  }
-
   /** If the node has no room, the user with the most watches loses the newest one. */
-  #makeRoomFor(user: Claims['user'], { list, yields }: HeadsQuestion): boolean {
+  #makeRoomFor(user: Claims['user'], { list }: HeadsQuestion): boolean {
     const groups = Math.max(1, this.#parts.engine.servingGroups.length);
     if ((this.#open.get(user) ?? 0) >= QUESTIONS_PER_USER_MAX * groups) return false;
     if (list !== undefined) return this.#listShares.countOf(user) < LISTS_PER_USER_MAX;
-    if (yields) return this.#makeTurnFor(user);
     if (this.#shares.countOf(user) >= PER_USER_MAX) return false;
-    if (this.#all.size - this.#yielding.size < ALL_MAX) return true;
+    if (this.#all.size < ALL_MAX) return true;
     const newest = [...this.#shares.ofMost].at(-1);
     if (newest === undefined || !this.#shares.canSpare(this.#all.get(newest), user)) return false;
     newest.end('server-busy');

@@ -132,7 +132,7 @@ export class ListWatch {
     return this.#unplaced.size === 0 && [...this.#groups.values()].every((one) => one.answered > 0);
   }
 
-  /** True if a group has had no leader for some seconds, or one that is too old for lists. */
+  /** True if a group has had no leader for some seconds. */
   get #isStuck(): boolean {
     return backoffMs(PAUSES, this.#retries) === PAUSES.maxMs && !this.#isPlaced;
   }

@@ -1,6 +1,6 @@
 /**
  * What the hosts of two nodes ask each other, whatever their engine. A node asks itself in the same
- * way. A question without an answer is normal: the node may be down, or too old to understand it.
+ * way. A question without an answer is normal: the node may be down, or too busy.
  */
 import { exactJson } from '@oxbow/sdk/internal';
 import { OpenQuestions } from '../../cluster/open-questions.js';

@@ -19,7 +19,7 @@ import type { RecoveryStatus } from '../../group/parts/recovery-period.js';
 
 export interface QuestionKind<Fields, Answer> {
   readonly patienceMs: (question: Fields) => number;
-  /** Released nodes send some answers as the only field of an object. This is its name. */
+  /** Some answers are sent as the only field of an object. This is its name. */
   readonly sentAs?: string | undefined;
   /** Only for the compiler. */
   readonly answer?: Answer;

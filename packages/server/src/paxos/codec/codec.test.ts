@@ -159,7 +159,7 @@ describe('messages between the servers of a group', () => {
     }), { numRuns: runs(2_000) });
   });
 
-  it('from older servers, which send another number in place of `canLead`, mean that the sender can lead', () => {
+  it('with another number in place of `canLead` mean that the sender can lead', () => {
     // reason: any text can be an id in a test.
     const origin = { round: 1, member: 'a.1' as MemberId };
     const heard = { kind: 'heard', ballot: origin, round: 1, upTo: 9, chosenUpTo: 9, canLead: true } as const;

@@ -17,9 +17,8 @@ const KINDS = [
 ] as const;
 
 /**
- * If a `heard` message contains this number, its sender cannot become the leader. Servers of older
- * versions send the number of a log entry in the same field, and ignore the field when they receive
- * it. No real log entry has such a high number.
+ * If a `heard` message contains this number, its sender cannot become the leader. Any other
+ * number in that field means that it can.
  */
 const CANNOT_LEAD = 2 ** 50 - 1;
 

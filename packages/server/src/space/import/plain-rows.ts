@@ -23,7 +23,7 @@ export interface PlainRules {
   readonly dates?: 'dates' | 'text' | undefined;
   /** True: the rows are taken as they are, without their schemas and constraints. */
   readonly isUnchecked?: boolean | undefined;
-  readonly origin?: Origin | undefined;
+  readonly origin: Origin;
 }
 
 interface Issue {
@@ -34,7 +34,7 @@ interface Issue {
 /** Errors: `import-invalid`. */
 export function effectOfPlain(
   { table, row, hasTypes }: RowItem, number: number, shape: TableShape | undefined,
-  { dates, isUnchecked = false, origin = 'written' }: PlainRules,
+  { dates, isUnchecked = false, origin }: PlainRules,
 ): RowEffect {
   if (shape === undefined) {
     throw badLine(number, `has a row of the table ${quoted(table)}, which the server's app does not have.`);

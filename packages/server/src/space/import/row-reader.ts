@@ -57,9 +57,7 @@ export class RowReader {
   effectOf(item: RowItem, number: number): RowEffect {
     const { table, key, row } = item;
     if (key !== undefined) return this.#understood({ table, key, row }, number);
-    const { dates, isUnchecked = false, statedVersion } = this.#rules;
-    // An older command doesn't give the origin, but only an export states its version.
-    const origin = this.#rules.origin ?? (statedVersion === undefined ? 'written' : 'exported');
+    const { dates, isUnchecked = false, origin } = this.#rules;
     const declared = this.#app.shapes.get(table);
     const shape = declared && origin !== 'exported' ? withWorkspaceSchema(declared, this.#app) : declared;
     const version = this.#versionOf(item);

@@ -258,7 +258,7 @@ export const isAboutFirstId = (row: Row): boolean => 'first' in row;
 
 /**
  * Copies of a replica give the same id to different updates, so the row's id also depends on the
- * update's time, user and name. For a replica with peers it is the one that older versions look up.
+ * update's time, user and name. A replica with peers leaves out the name, as its stored rows do.
  */
 function rowIdOf({ first: { replica, seq }, at, name }: Identity, user: string | null): UpdateId {
   const marks = isOfKey(replica) ? [at, user] : [at, user, name];

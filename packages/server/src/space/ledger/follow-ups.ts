@@ -7,9 +7,10 @@
  * A retry also competes with the update that it replaces. If a restore loses the rejection of that
  * update, a tab that never heard of the rejection sends the update again.
  *
- * Two undos are the same if their updates have the same first id and time. Older clients name only
- * the present id, so a verdict is filed under that, with a mark for the first id and the time. Only
- * if the update has had another id, or a copy's update is in the way, is it filed under these.
+ * Two undos are the same if their updates have the same first id and time. An undo that was stored
+ * without `undone` names only the present id, so a verdict is filed under that, with a mark for the
+ * first id and the time. Only if the update has had another id, or a copy's update is in the way,
+ * is it filed under these.
  */
 import {
   checksum, TRANSACTED_TABLE, updateKey, type CommitEntry, type Needs, type Outcome, type ReplicaId,
@@ -18,7 +19,7 @@ import {
 import { claimedId } from './unproved-ids.js';
 
 export const UNDO_PREFIX = 'undo of ';
-/** It begins like an undo, so that older versions put its row in the same list. */
+/** It begins like an undo, so that its row is in the same list. */
 const RETRY_PREFIX = `${UNDO_PREFIX}the conflict of `;
 const INSTEAD = 'instead';
 export const ALREADY_RETRIED: Outcome = { kind: 'rejected', code: 'already-retried' };

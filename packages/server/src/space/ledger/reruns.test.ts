@@ -44,7 +44,7 @@ describe('an applied update that names no history', () => {
       .toEqual({ csn: 1, outcome: { kind: 'applied' }, madeAt: 5, history: restored });
   });
 
-  test('has no time stored if its author sends it, because older clients would take that for a second run', () => {
+  test('has no time stored if its author sends it', () => {
     expect(storedOutcome(restored, 'author')).toEqual({ csn: 1, outcome: { kind: 'applied' }, history: restored });
   });
 

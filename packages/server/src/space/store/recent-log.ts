@@ -4,7 +4,7 @@
  *
  * Those rows cost more in a large space, so it keeps more commits. The additional ones serve
  * clients that catch up, and can date an update that uses another space. Searches for duplicates
- * and outcomes skip them, because nodes of older versions do not keep them.
+ * and outcomes skip them, so that their answers don't depend on the size of the space.
  */
 import { encodeEntry, type CommitEntry, type UpdateId } from '@oxbow/sdk/internal';
 import { rowBytes, valueBytes } from '../../transactions/row-bytes.js';

@@ -1,6 +1,6 @@
 /**
- * Measures the former values of rows (former-rows.ts) in all groups of some files. A running total
- * would be wrong after an older program has written to the file.
+ * Measures the former values of rows (former-rows.ts) in all groups of some files. No file stores
+ * a running total.
  */
 import { Pace } from '../records/pace.js';
 import { FORMER } from '../records/store-keys.js';

@@ -4,7 +4,7 @@
  * take the ledger back, so that the authors of all later updates learn of their loss.
  *
  * A mark is stored as the former value "there was no such row", with everything in the row's key.
- * So it expires, travels and is erased with the other former values, and older versions see no row.
+ * So it expires, travels and is erased with the other former values.
  */
 import type { ReplicaId, UpdateId } from '@oxbow/sdk/internal';
 import { rowBytesOf, rowKey, rowOfFormer, tableOf } from './store-keys.js';

@@ -51,7 +51,7 @@ export const FORMER: KeySpan = {
 
 /**
  * True for the records that are sent to other nodes. The others describe only this store. Former
- * values of rows are sent only to a node that asks for them, because older programs refuse them.
+ * values of rows are sent only to a node that asks for them.
  */
 export function isTravelling(key: Buffer, withPast = false): boolean {
   const kind = key[0] ?? KIND.meta;

@@ -22,7 +22,7 @@ export interface SpaceRecord extends SpaceHead {
   /**
    * The Lamport counter of the last commit. Earlier commits may have higher ones, and `loadSpace`
    * finds the highest. Do not store the highest one here: the nodes of a cluster must have equal
-   * records, and older versions of the program store that of the last commit.
+   * records, and stored records have that of the last commit.
    */
   readonly lamport: number;
   /**
@@ -38,15 +38,9 @@ export interface SpaceRecord extends SpaceHead {
   readonly count: number;
   /** The sum of the checksums of all rows and ledger lines, modulo 2³². */
   readonly sum: number;
-  /**
-   * When the space was deleted the last time. Older versions of the program drop this field when
-   * they write the record.
-   */
+  /** When the space was deleted the last time. */
   readonly deleted?: Deletion | undefined;
-  /**
-   * True: the space is in another group now. Only this record is left of it here. Older versions of
-   * the program never see it, because they refuse the states of clusters with partitions.
-   */
+  /** True: the space is in another group now. Only this record is left of it here. */
   readonly isMoved?: true;
 }
 

@@ -3,8 +3,8 @@
  * belong to group 1, and `b/…` to group 2.
  */
 import {
-  decodeCalled, decodeMessage, decodePeerMessage, isOthersFrame, isPeerFrame, kindOf,
-  type AppDefinition, type CallAnswer, type Message, type PeerMessage,
+  decodeMessage, decodePeerMessage, isOthersFrame, isPeerFrame,
+  type AppDefinition, type Message, type PeerMessage,
 } from '@oxbow/sdk/internal';
 import type { Certifier } from '../../certifier.js';
 import { nodeLimits, type NodeLimits } from '../../limits.js';
@@ -34,8 +34,6 @@ export class TestRouter implements ClientSide {
   readonly certified = new Map<LinkId, PeerMessage[]>();
   /** The frames of presence. */
   readonly others = new Map<LinkId, readonly string[]>();
-  /** The answers to calls, of all links. */
-  readonly called: CallAnswer[] = [];
   readonly closed = new Map<LinkId, string>();
   readonly counts = new Map<string, number>();
   readonly logged: { event: string; fields: Readonly<Record<string, unknown>> }[] = [];
@@ -68,7 +66,6 @@ export class TestRouter implements ClientSide {
       send: (link, frame) => {
         if (isPeerFrame(frame)) this.certified.get(link)?.push(decodePeerMessage(frame));
         else if (isOthersFrame(frame)) this.others.set(link, [...this.others.get(link) ?? [], frame]);
-        else if (kindOf(frame) === 'called') this.called.push(decodeCalled(frame)[1]);
         else this.heard.get(link)?.push(decodeMessage(frame));
       },
       closeLink: (link, code) => this.closed.set(link, code),

@@ -1,6 +1,6 @@
 /**
- * One timer for the ticks of all groups. A node has several groups, or 256 in a cluster that
- * version 0.2 has made. Each ticks a hundred times a second. With a timer for each, the process
+ * One timer for the ticks of all groups. A node has several groups, or 256 if its stored map has
+ * one for each slot. Each ticks a hundred times a second. With a timer for each, the process
  * would wake up all the time. Here all tasks of the same hundredth of a second run in one turn. So
  * their frames to another node also leave together.
  */

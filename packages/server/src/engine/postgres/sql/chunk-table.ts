@@ -1,6 +1,6 @@
 /**
  * Keeps the bytes of files in the database, so that files work without S3. The tables are made when
- * an app with files first runs. Released nodes ignore them, so the layout keeps its number.
+ * an app with files first runs. They are optional, so the layout keeps its number.
  */
 import { randomBytes } from 'node:crypto';
 import type { QueryResultRow } from 'pg';

@@ -1,6 +1,6 @@
 /**
  * Keeps the generation (files/generation.ts) of a database whose files lie outside of it. The table
- * is made at the first write. Released nodes ignore it, so the layout keeps its number.
+ * is made at the first write. It is optional, so the layout keeps its number.
  */
 import type { DataPlace } from '../../../drivers/files/generation-places.js';
 import type { Connection } from './connection.js';
