@@ -294,7 +294,7 @@ describe.concurrent('the cache', () => {
     ann.replica.goOffline();
     const own = await ann.photos.add(content(7));
     ann.team.mutate.put({ id: 'own', photo: own });
-    await new Promise((done) => world.node.order({ kind: 'delete-space', name: 'team' as SpaceId }, done));
+    await new Promise((done) => world.node.command({ kind: 'delete-space', name: 'team' as SpaceId }, done));
     world.requests.length = 0;
     ann.replica.goOnline();
     await until(() => expect(ann.replica.health.files).toMatchObject({ unsynced: 0, hereBytes: 7 }));
@@ -312,7 +312,7 @@ test.concurrent('an upload does not begin anew when its space is deleted on the 
   world.requests.length = 0;
   world.meddle = async (_what, pass) => {
     world.meddle = undefined;
-    await new Promise((done) => world.node.order({ kind: 'delete-space', name: 'team' as SpaceId }, done));
+    await new Promise((done) => world.node.command({ kind: 'delete-space', name: 'team' as SpaceId }, done));
     return pass();
   };
   await photos.add(content(7));
@@ -326,7 +326,7 @@ test.concurrent('an upload does not begin anew with a ticket from after the dele
   world.requests.length = 0;
   world.meddle = async (_what, pass) => {
     world.meddle = undefined;
-    await new Promise((done) => world.node.order({ kind: 'delete-space', name: 'team' as SpaceId }, done));
+    await new Promise((done) => world.node.command({ kind: 'delete-space', name: 'team' as SpaceId }, done));
     // The old ticket is refused only when the space is open again, so the device gets a new one.
     await until(() => expect(team.query((tx) => tx.page.get('0'))).toBeUndefined());
     return pass();

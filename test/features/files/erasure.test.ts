@@ -18,7 +18,7 @@ test('a device that never had a deleted space sends only the files of updates th
   };
   const before = await add('before');
   await until(() => expect(Date.now()).toBeGreaterThan(before.receipt.at));
-  await new Promise((done) => world.node.order({ kind: 'delete-space', name }, done));
+  await new Promise((done) => world.node.command({ kind: 'delete-space', name }, done));
   const after = await add('after');
   ann.replica.goOnline();
   expect(await before.receipt.until('committed')).toMatchObject({ code: 'space-deleted' });
@@ -39,7 +39,7 @@ test.for(['kept', 'dismissed at once'])('a file stays away from a deleted space 
   };
   const before = await send('before');
   await until(() => expect(Date.now()).toBeGreaterThan(before.receipt.at));
-  await new Promise((done) => world.node.order({ kind: 'delete-space', name }, done));
+  await new Promise((done) => world.node.command({ kind: 'delete-space', name }, done));
   const after = await send('after');
   ann.replica.goOnline();
   expect(await before.receipt.until('committed')).toMatchObject({ code: 'space-deleted' });
@@ -55,7 +55,7 @@ test('a deleted space that the app does not open again loses its rows and files,
   const before = await world.device({ storage });
   await before.photos.blob(photo);
   await before.replica.close();
-  await new Promise((done) => world.node.order({ kind: 'delete-space', name }, done));
+  await new Promise((done) => world.node.command({ kind: 'delete-space', name }, done));
 
   const reports: string[] = [];
   const replica = await openReplica({

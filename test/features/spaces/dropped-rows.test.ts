@@ -103,7 +103,7 @@ test('a former reader who may only write can write to a space after its deletion
   await expect.poll(() => Date.now(), WAIT).toBeGreaterThan(before.at);
   // reason: test data may use any text as an id.
   const name = '{a}/may' as SpaceId;
-  await new Promise((done) => node.order({ kind: 'delete-space', name }, done));
+  await new Promise((done) => node.command({ kind: 'delete-space', name }, done));
   ann.goOnline();
   expect(await before.until('committed')).toMatchObject({ code: 'space-deleted' });
   const after = home.mutate.noteIn({ id: 'after', space: '{a}/may' });

@@ -126,7 +126,7 @@ describe.concurrent('keepOffline', () => {
     await until(async () => expect(await replica.stored()).not.toContain('page/0'));
     await expel('page/1');
     // reason: test data may use any text as an id.
-    await new Promise((done) => world.node.order({ kind: 'delete-space', name: 'page/2' as SpaceId }, done));
+    await new Promise((done) => world.node.command({ kind: 'delete-space', name: 'page/2' as SpaceId }, done));
     expect(await kept.whenCurrent()).toMatchObject({
       total: 3, available: 1,
       refused: [{ space: 'page/1', code: 'access-ended' }, { space: 'page/2', code: 'access-ended' }],

@@ -23,7 +23,7 @@ export const logEvents: Readonly<Record<string, string>> = {
   'http-accept-failed': 'The port for clients could not accept a connection, usually because no file descriptors are left.',
   'process-started': 'With `--processes`: a process was started, with this `pid`.',
   'process-removed': 'With `--processes`: a process has left the cluster of this machine, and its folder was cleared.',
-  'process-order': 'With `--processes`: the answer to an order that adds or removes a process.',
+  'process-order': 'With `--processes`: the answer to a command that adds or removes a process.',
 
   // Clients and operators.
   'client-connected': 'A client was let in. The line names its user and address.',
@@ -54,7 +54,7 @@ export const logEvents: Readonly<Record<string, string>> = {
   'kept-file-damaged': 'With [`--keep`](cluster.md#writes-without-a-majority): a kept file cannot be read, and is deleted. Check the disk.',
   'keep-failed': 'With [`--keep`](cluster.md#writes-without-a-majority): the node cannot store or read kept files, for the reason `code`. Repeats are left out until a write has worked.',
   'client-url-invalid': 'Clients cannot be sent to the leader, because its `--client-url` is not valid.',
-  'operator-request': 'An operator gave an order or took a backup.',
+  'operator-request': 'An operator gave a command or took a backup.',
   'audit-log-works': 'After `audit-log-failed`: the audit log is written again.',
   'claim-unusable': 'A pattern of `--default-spaces` gives a user nothing, because a [claim](../operate/tokens.md#organisations) is missing or cannot be part of a name. Only the first such user is logged.',
   'keys-loaded': 'The file with the keys for tokens has changed, and was read again.',

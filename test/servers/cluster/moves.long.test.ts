@@ -42,20 +42,20 @@ const changes: readonly Fault[] = [
     name: 'a fourth node joins',
     async run(nodes) {
       nodes.spawn(D);
-      await order(nodes, A, 'add', D);
+      await command(nodes, A, 'add', D);
       await rests(nodes, A, { a: 192, b: 192, c: 192, d: 192 });
     },
   },
   {
     name: 'a node is drained and removed, while another one is killed and comes back',
     async run(nodes) {
-      await order(nodes, A, 'drain', B);
+      await command(nodes, A, 'drain', B);
       await sleep(1_000);
       await nodes.signal(C, 'SIGKILL');
       await sleep(1_000);
       nodes.spawn(C);
       await rests(nodes, A, { a: 256, b: 0, c: 256, d: 256 });
-      await order(nodes, A, 'remove', B);
+      await command(nodes, A, 'remove', B);
       await nodes.signal(B, 'SIGKILL');
     },
   },
@@ -64,22 +64,22 @@ const changes: readonly Fault[] = [
     async run(nodes) {
       await nodes.signal(C, 'SIGKILL');
       nodes.spawn(E);
-      await order(nodes, A, 'add', E);
-      await order(nodes, A, 'remove', C);
+      await command(nodes, A, 'add', E);
+      await command(nodes, A, 'remove', C);
       await rests(nodes, A, { a: 256, d: 256, e: 256 });
     },
   },
 ];
 
-/** Gives an order as an operator does: again, if the cluster is not ready for it yet. */
-async function order(nodes: Nodes, at: number, what: string, node: number): Promise<void> {
+/** Gives a command as an operator does: again, if the cluster is not ready for it yet. */
+async function command(nodes: Nodes, at: number, what: string, node: number): Promise<void> {
   let said = '';
   for (const deadline = Date.now() + 60_000; Date.now() < deadline; await sleep(500)) {
     const answer = await asked(nodes, at, `${what}?name=${nameOf(node)}`, 'POST').catch(String);
     if (typeof answer !== 'string' && answer.ok) return;
     said = typeof answer === 'string' ? answer : await answer.text();
   }
-  throw new Error(`the order to ${what} ${nameOf(node)} was refused: ${said}`);
+  throw new Error(`the command to ${what} ${nameOf(node)} was refused: ${said}`);
 }
 
 /** Waits until no partition has to move. `copies`: how many partitions each node must have then. */

@@ -46,7 +46,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-const give: Give = (...order) => giveThrough({ url, adminTokenFile })(...order);
+const give: Give = (...command) => giveThrough({ url, adminTokenFile })(...command);
 const deviceOf = (user: string, storage = memory()) => group.device(user, storage, serverAt(url, { token: user }));
 const operate = (path: string, method = 'GET') => fetch(
   url.replace('ws:', 'http:').replace('/sync', `/cluster/${path}`), { method, headers: { authorization: `Bearer ${TOKEN}` } });
@@ -121,9 +121,9 @@ it('a device learns from the server what the primary had decided but not told, a
 it('an import that is stopped keeps its space closed, also after a restart, and goes on where it was', async () => {
   const early = await (await deviceOf('early')).open('large');
   const taken: number[] = [];
-  const stopping: Give = async (space, order) => {
-    const progress = await give(space, order);
-    if (order.step === 'take' && taken.push(order.from) === 1) throw new Error('killed');
+  const stopping: Give = async (space, command) => {
+    const progress = await give(space, command);
+    if (command.step === 'take' && taken.push(command.from) === 1) throw new Error('killed');
     return progress;
   };
   await expect(load(rooms(1_100), 'large', {}, stopping)).rejects.toThrow('killed');
@@ -203,8 +203,8 @@ it('rows of an older app are migrated once, and those of a newer or another app 
 
 it.each([0, 500])('a space whose import was stopped after %i rows cannot be exported until it has ended', async (count) => {
   const space = `half/${count}`;
-  const stopping: Give = (name, order) =>
-    (order.step === 'take' && order.from === count ? Promise.reject(new Error('killed')) : give(name, order));
+  const stopping: Give = (name, command) =>
+    (command.step === 'take' && command.from === count ? Promise.reject(new Error('killed')) : give(name, command));
   await expect(load(rooms(501), space, {}, stopping)).rejects.toThrow('killed');
   const refused = await operate(`space/rows?name=${space}`);
   expect(refused.status).toBe(409);

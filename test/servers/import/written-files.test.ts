@@ -80,7 +80,7 @@ let url = '';
 let reader: Replica<typeof app>;
 
 const deviceOf = (user: string) => openReplica({ app, user, storage: memory(), sync: [serverAt(url, { token: user })] });
-const give: Give = (space, order) => giveThrough({ url, adminTokenFile })(space, order);
+const give: Give = (space, command) => giveThrough({ url, adminTokenFile })(space, command);
 const rowsIn = (space: string, name: 'task' | 'page' | 'booking' | 'member' | 'note' | 'typed' = 'task') =>
   reader.read([space], (tx) => tx.in(space)[name].all(), WAIT);
 const task = (row: Record<string, unknown>, space?: unknown) => ({ space, table: 'task', row });
@@ -227,8 +227,8 @@ it('constraints judge older rows as their migration will leave them, and count r
   const flags = { space: 'migrated', appVersion: 1 };
   await expect(load(lines, flags)).rejects.toThrow('501 lines have this kind of mistake');
   lines.unshift({ table: 'room', row: { id: 'blue' } });
-  const stopping: Give = (space, order) =>
-    (order.step === 'take' && order.from > 0 ? Promise.reject(new Error('killed')) : give(space, order));
+  const stopping: Give = (space, command) =>
+    (command.step === 'take' && command.from > 0 ? Promise.reject(new Error('killed')) : give(space, command));
   await expect(load(lines, flags, stopping)).rejects.toThrow('killed');
   await load(lines, flags);
   expect(await rowsIn('migrated', 'booking')).toHaveLength(501);
@@ -254,9 +254,9 @@ it.each(['begin', 'take', 'end'])('an import of many spaces that is stopped at `
   const spaces = Array.from({ length: 50 }, (_, at) => `${step}/${at}`);
   const lines = ['a', 'b'].flatMap((id) => spaces.map((space) => task({ id, rank: space }, space)));
   let given = 0;
-  const stopping: Give = async (space, order) => {
-    if (order.step === step && ++given > 20) throw new Error('killed');
-    return give(space, order);
+  const stopping: Give = async (space, command) => {
+    if (command.step === step && ++given > 20) throw new Error('killed');
+    return give(space, command);
   };
   await expect(load(lines, {}, stopping)).rejects.toThrow('killed');
   const imported = await load(lines);

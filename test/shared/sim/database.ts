@@ -95,9 +95,9 @@ export function drawLoss(random: Random, turmoilMs: number): Restore {
 
 /** The faults that nodes without a disk can have. */
 export const drawDisklessServers = (random: Random): Partial<ServerSwarm> => {
-  const orderEveryMs = random.maybe(0.4, 2_000, 6_000);
+  const commandEveryMs = random.maybe(0.4, 2_000, 6_000);
   return {
-    orderEveryMs, spares: orderEveryMs === 0 ? 0 : 2,
+    commandEveryMs, spares: commandEveryMs === 0 ? 0 : 2,
     driftPpm: random.pick([0, 200]),
     crashEveryMs: random.maybe(0.4, 5_000, 12_000), crashMany: random.maybe(0.3, 0.3),
     downMs: random.pick([200, 2_000, 8_000]),

@@ -264,7 +264,7 @@ export interface ServerSwarm {
   /** How often a node loses its disk, or one bit of its log changes while the node is down. */
   readonly loseEveryMs: number;
   /** How often an operator adds or removes a node, or moves the leadership. */
-  readonly orderEveryMs: number;
+  readonly commandEveryMs: number;
   /** How often an operator stops and starts a node. */
   readonly stopEveryMs: number;
   readonly wallJumpEveryMs: number;
@@ -701,7 +701,7 @@ function drawWithRegrouping(random: Random, scene: Scene): Swarm {
     network: { ...few(network), meanMs: dice.pick([1, 10]), carriedChars: 0 },
     programs: { ...few(programs), store: few(programs.store), readEveryMs: 1_500 },
     servers: {
-      ...few(servers), eraseEveryMs, orderEveryMs: 0, checkEveryMs: servers.checkEveryMs,
+      ...few(servers), eraseEveryMs, commandEveryMs: 0, checkEveryMs: servers.checkEveryMs,
       spares: change === 'join' || secondAfterMs !== undefined ? 4 - count : 0,
       downMs: dice.pick([20, 20, 200, 1_000]),
       links: few(servers.links),
@@ -712,7 +712,7 @@ function drawWithRegrouping(random: Random, scene: Scene): Swarm {
       historyMs: servers.hasClocks ? dice.pick([0, 3_000, 3_600_000, 3_600_000]) : 0,
       partitions: {
         ...few(drawPartitions(dice.fork('groups'), SLOTS)), sinceMs, calmMs, unusedMs: dice.pick([100, 100, 600]),
-        // The operator's orders decide where the groups are.
+        // The operator's commands decide where the groups are.
         together: [], moveEveryMs: 0, awayMs: 0, tokenMs: 0,
       },
     },
@@ -832,7 +832,7 @@ function drawWithKeep(random: Random, scene: Scene): Swarm {
     network: { ...few(all.network), meanMs: dice.pick([1, 10]), carriedChars: 0 },
     mesh: all.mesh && { ...all.mesh, aloneEveryMs: 0, aloneFromMs: Infinity, meetEveryMs: 3_000, isGathering: false },
     servers: {
-      ...few(all.servers), checkEveryMs: 60_000, eraseEveryMs: 0, orderEveryMs: 0, spares: 0,
+      ...few(all.servers), checkEveryMs: 60_000, eraseEveryMs: 0, commandEveryMs: 0, spares: 0,
       paxos: { ...paxos, tickMs: 80, heartbeatMs: 80, holdMs: 1_000 },
       partitions: partitions && { ...few(partitions), awayMs: 0, moveEveryMs: 0 },
     },
@@ -1087,14 +1087,14 @@ function drawServers(
     return {
       ...common, spares: 0, store: disk, powerLoss: 1, checkEveryMs: 60_000,
       crashEveryMs: random.maybe(0.6, 1_000, 5_000), crashMany: 0, downMs: 500,
-      cutEveryMs: 0, failEveryMs: 0, loseEveryMs: 0, orderEveryMs: 0, eraseEveryMs: 0,
+      cutEveryMs: 0, failEveryMs: 0, loseEveryMs: 0, commandEveryMs: 0, eraseEveryMs: 0,
     };
   }
-  const orderEveryMs = random.maybe(0.35, 400, 1_500);
+  const commandEveryMs = random.maybe(0.35, 400, 1_500);
   return {
     ...common,
     crashInSync: common.crashInSync / 10,
-    spares: orderEveryMs === 0 ? 0 : 1,
+    spares: commandEveryMs === 0 ? 0 : 1,
     store: random.chance(0.3) ? { ...disk, meanMs: STORE_LAG_MS, slow: 0 } : disk,
     checkEveryMs: random.pick([300, 1_000, 60_000]),
     crashEveryMs: random.maybe(0.6, 700, 3_000),
@@ -1103,7 +1103,7 @@ function drawServers(
     cutEveryMs: random.maybe(0.6, 700, 2_500),
     failEveryMs: random.maybe(0.2, 2_500),
     loseEveryMs: random.maybe(0.4, 700, 1_500),
-    orderEveryMs,
+    commandEveryMs,
     // Tabs meet erasure only if the scene asks for it, as that of `combined` does.
     eraseEveryMs: hasBrowsers ? 0 : random.pick([0, 0, 700, 3_000]),
   };

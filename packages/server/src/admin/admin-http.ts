@@ -1,9 +1,9 @@
 /**
  * The HTTP routes for operators, on the port that clients use: the status page, the figures that it
- * shows, and orders to the cluster, such as to add a node.
+ * shows, and commands to the cluster, such as to add a node.
  *
  * Only the empty page can be loaded without the admin token. A request from this computer needs the
- * token, too, because any web page that is open in a browser here can send one. Orders use POST,
+ * token, too, because any web page that is open in a browser here can send one. Commands use POST,
  * and carry the token in a header that an HTML form cannot set.
  */
 import { createHmac, timingSafeEqual } from 'node:crypto';
@@ -16,8 +16,8 @@ import {
   fileRules, isFileId, isSpaceId, OxbowError, type FileId, type Piece, type SpaceId,
 } from '@oxbow/sdk/internal';
 import { isNodeName } from '../cluster/node-name.js';
-import { ALL_NODES, type ErasedPlace, type NodeErased } from '../cluster/order.js';
-import type { Advice, Order, OrderResult, SpaceOrder } from '../cluster/outputs.js';
+import { ALL_NODES, type ErasedPlace, type NodeErased } from '../cluster/command.js';
+import type { Advice, Command, CommandResult, SpaceCommand } from '../cluster/outputs.js';
 import { socketLimits } from '../clients/limits.js';
 import { endResponse } from '../drivers/client-links/end-response.js';
 import { pastWanted, type PastWanted } from '../backup/past-state.js';
@@ -45,7 +45,7 @@ export interface AdminOptions {
   readSpace(space: SpaceId, part: SpacePart): Promise<Lines | undefined>;
   /** The node that leads the space, as far as this node knows. Errors: `server-starting`. */
   leaderOf(space: SpaceId): string | undefined;
-  order(order: Order | SpaceOrder, done: (result: OrderResult) => void): void;
+  command(command: Command | SpaceCommand, done: (result: CommandResult) => void): void;
   /** See `OxbowServer.reauthorize`. */
   reauthorize(user: string): Promise<void>;
   reauthorizeAll(): Promise<void>;
@@ -53,17 +53,17 @@ export interface AdminOptions {
   compact(): Promise<unknown>;
   /** Says how far a recovery has come. `ends`: also ends its waiting period. */
   recovery(ends: boolean): Promise<unknown>;
-  /** Says which partitions the order would move. It changes nothing. */
-  preview(order: Order): OrderResult;
+  /** Says which partitions the command would move. It changes nothing. */
+  preview(command: Command): CommandResult;
   /** Says which nodes have removed the deleted data of a partition from their disks. */
   erasedBy(place: ErasedPlace): Promise<readonly NodeErased[]>;
-  readonly files: FileOrders;
+  readonly files: FileCommands;
   readonly import: GiveImport;
   readonly rewind: GiveRewind;
 }
 
 /** What operators ask about files. Errors: `server-starting`, and the codes of `FILE_STATUS`. */
-export interface FileOrders {
+export interface FileCommands {
   /** Undefined: no node has the piece. Without `place`, the leader of the space is asked for it. */
   read(
     file: { readonly space: SpaceId; readonly id: FileId; readonly place: string | undefined },
@@ -78,7 +78,7 @@ export interface FileOrders {
   /** Resolves when no node has bytes of deleted files. More errors: `node-unreachable`. */
   sweep(space: SpaceId): Promise<void>;
   /** Makes this cluster the owner of its S3 store. */
-  adopt(): Promise<OrderResult>;
+  adopt(): Promise<CommandResult>;
 }
 
 export const ADMIN_PATH = '/cluster';
@@ -88,14 +88,14 @@ const ATTEMPTS_MAX = 40;
 const PAUSE_MS = 250;
 const TOKEN_CHARS_MIN = 32;
 
-const ORDERS: Readonly<Record<string, Order['kind']>> = {
+const COMMANDS: Readonly<Record<string, Command['kind']>> = {
   '/cluster/add': 'add',
   '/cluster/drain': 'drain',
   '/cluster/regroup': 'regroup',
   '/cluster/remove': 'remove',
   '/cluster/transfer-leader': 'transfer',
 };
-const SPACE_ORDERS: Readonly<Record<string, SpaceOrder['kind']>> = {
+const SPACE_COMMANDS: Readonly<Record<string, SpaceCommand['kind']>> = {
   '/cluster/space/delete': 'delete-space',
   '/cluster/space/forget-history': 'forget-history',
 };
@@ -106,7 +106,7 @@ const SPACE_PARTS: Readonly<Record<string, SpacePart>> = {
   '/cluster/space/rows': 'rows',
   '/cluster/space/log': 'log',
 };
-const SPACE_PATHS = new Set([...Object.keys(SPACE_PARTS), ...Object.keys(SPACE_ORDERS)]);
+const SPACE_PATHS = new Set([...Object.keys(SPACE_PARTS), ...Object.keys(SPACE_COMMANDS)]);
 
 /** Derives the admin token from the cluster's secret, so that the secret itself is never sent. */
 export function adminTokenOf(secret: string): string {
@@ -133,10 +133,10 @@ export function answerAdmin(
   const tokens = [...options.tokens(), ...ofBackends ?? []];
   if (!admit(request, response, tokens)) return;
 
-  const kind = ORDERS[pathname];
+  const kind = COMMANDS[pathname];
   if (kind !== undefined) {
     const name = nodeOf(kind, searchParams);
-    return answerOrder(request, response, orderOf(kind, name, searchParams), options);
+    return answerCommand(request, response, commandOf(kind, name, searchParams), options);
   }
   if (SPACE_PATHS.has(pathname)) return answerSpace(request, response, url, options);
   if (FILE_PATHS.has(pathname)) {
@@ -226,13 +226,13 @@ function answerSpace(
 ): void {
   const { pathname, searchParams } = url;
   const space = searchParams.get('name');
-  const kind = SPACE_ORDERS[pathname];
+  const kind = SPACE_COMMANDS[pathname];
   if (!isSpaceId(space)) {
     json(response, 400, { code: 'bad-space', message: `'${space ?? ''}' is not a valid space name.` });
   } else if ((kind === undefined) === (method === 'POST')) {
     json(response, 405, { code: 'method-not-allowed', message: 'Send commands with POST, and read everything else with GET.' });
   } else if (kind !== undefined) {
-    options.order({ kind, name: space }, (result) => json(response, result.code === 'done' ? 200 : 409, result));
+    options.command({ kind, name: space }, (result) => json(response, result.code === 'done' ? 200 : 409, result));
   } else {
     const part = SPACE_PARTS[pathname] ?? 'details';
     options.readSpace(space, part).then(async (lines) => {
@@ -266,8 +266,8 @@ async function answerErase(
   const kind = searchParams.has('history') ? 'forget-history' : 'delete-space';
   // The rows of files go first, so that the history forgets them, too.
   if (kind === 'forget-history') await patiently(() => options.files.collect(space));
-  const result = await new Promise<OrderResult>((done) =>
-    options.order({ kind, name: space }, done));
+  const result = await new Promise<CommandResult>((done) =>
+    options.command({ kind, name: space }, done));
   if (result.code === 'done') await patiently(() => options.files.sweep(space));
   json(response, result.code === 'done' ? 200 : 409, result);
 }
@@ -291,7 +291,7 @@ async function patiently(step: () => Promise<void>): Promise<void> {
  */
 async function answerFiles(
   request: IncomingMessage, response: ServerResponse, { pathname, searchParams }: URL,
-  files: FileOrders,
+  files: FileCommands,
 ): Promise<void> {
   const word = pathname.slice(pathname.lastIndexOf('/') + 1);
   const { name: space, id, place = '', piece: name = '' } = Object.fromEntries(searchParams);
@@ -342,19 +342,19 @@ function sendLines(response: ServerResponse, lines: Lines): void {
   pipeline(Readable.from(paced(lines)), response).catch(() => response.destroy());
 }
 
-const nodeOf = (kind: Order['kind'] | undefined, query: URLSearchParams): string =>
+const nodeOf = (kind: Command['kind'] | undefined, query: URLSearchParams): string =>
   (kind === 'regroup' ? ALL_NODES : query.get('name') ?? '');
 
-function answerOrder(
-  request: IncomingMessage, response: ServerResponse, order: Order, options: AdminOptions,
+function answerCommand(
+  request: IncomingMessage, response: ServerResponse, command: Command, options: AdminOptions,
 ): void {
   if (request.method !== 'POST') {
     json(response, 405, { code: 'method-not-allowed', message: 'Send commands with POST.' });
-  } else if (!isNodeName(order.name)) {
-    const message = `'${order.name}' is not a valid node name: use 1 to 32 characters of a-z, 0-9 and inner hyphens.`;
+  } else if (!isNodeName(command.name)) {
+    const message = `'${command.name}' is not a valid node name: use 1 to 32 characters of a-z, 0-9 and inner hyphens.`;
     json(response, 400, { code: 'config-invalid', message });
   } else {
-    options.order(order, (result) => json(response, result.code === 'done' ? 200 : 409, result));
+    options.command(command, (result) => json(response, result.code === 'done' ? 200 : 409, result));
   }
 }
 
@@ -386,18 +386,18 @@ function answerCompact(
   sendResult(response, options.compact());
 }
 
-const orderOf = (kind: Order['kind'], name: string, query: URLSearchParams): Order =>
+const commandOf = (kind: Command['kind'], name: string, query: URLSearchParams): Command =>
   (kind === 'remove' && query.has('force') ? { kind, name, isForced: true } : { kind, name });
 
 function answerPreview(
   response: ServerResponse, { searchParams }: URL, options: AdminOptions,
 ): void {
-  const kind = ORDERS[`${ADMIN_PATH}/${searchParams.get('order') ?? ''}`];
+  const kind = COMMANDS[`${ADMIN_PATH}/${searchParams.get('order') ?? ''}`];
   const name = nodeOf(kind, searchParams);
   if (kind === undefined || !isNodeName(name)) {
     json(response, 400, { code: 'config-invalid', message: 'Name a command and a node: ?order=drain&name=d.' });
   } else {
-    const result = options.preview(orderOf(kind, name, searchParams));
+    const result = options.preview(commandOf(kind, name, searchParams));
     json(response, result.code === 'done' ? 200 : 409, result);
   }
 }
@@ -411,7 +411,9 @@ export function admit(
   return refusal === undefined;
 }
 
-function refuse({ headers }: IncomingMessage, tokens: readonly string[]): OrderResult | undefined {
+function refuse(
+  { headers }: IncomingMessage, tokens: readonly string[],
+): CommandResult | undefined {
   if (tokens.length === 0) {
     const message = 'This node has no admin token: start it with --admin-token-file or a cluster secret.';
     return { code: 'admin-disabled', message };
@@ -457,7 +459,7 @@ function write(response: ServerResponse, status: number, { type, text, headers =
   endResponse(response, text);
 }
 
-function failure(error: unknown): OrderResult {
+function failure(error: unknown): CommandResult {
   const message = error instanceof Error ? error.message : String(error);
   return { code: error instanceof OxbowError ? error.code : 'internal-error', message };
 }

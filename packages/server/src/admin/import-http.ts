@@ -1,11 +1,11 @@
-/** Passes the orders of `oxbow space import` and `oxbow space rewind` to the leader of a space. */
+/** Passes the commands of `oxbow space import` and `oxbow space rewind` to a space's leader. */
 import type { IncomingMessage } from 'node:http';
 import { exactJson, isSpaceId, limits, type SpaceId } from '@oxbow/sdk/internal';
-import { isImportOrder, type ImportAnswer, type ImportOrder } from '../group/tasks/import-task.js';
-import type { RewindAnswer, RewindOrder } from '../group/tasks/rewind-task.js';
+import { isImportCommand, type ImportAnswer, type ImportCommand } from '../group/tasks/import-task.js';
+import type { RewindAnswer, RewindCommand } from '../group/tasks/rewind-task.js';
 
-export type GiveRewind = (space: SpaceId, order: RewindOrder) => Promise<RewindAnswer>;
-export type GiveImport = (space: SpaceId, order: ImportOrder) => Promise<ImportAnswer>;
+export type GiveRewind = (space: SpaceId, command: RewindCommand) => Promise<RewindAnswer>;
+export type GiveImport = (space: SpaceId, command: ImportCommand) => Promise<ImportAnswer>;
 
 /** The longest row as JSON within JSON. It still fits into a frame between nodes. */
 const BODY_BYTES_MAX = 6 * limits.rowCharsMax;
@@ -30,9 +30,9 @@ export async function answerImport(
 ): Promise<readonly [status: number, answer: ImportAnswer]> {
   if (request.method !== 'POST') return [405, { code: 'method-not-allowed', message: 'Send commands with POST.' }];
   if (!isSpaceId(space)) return [400, { code: 'bad-space', message: `'${space ?? ''}' is not a valid space name.` }];
-  const order = await jsonIn(request);
-  if (!isImportOrder(order)) return [400, { code: 'bad-request', message: 'This is no request of `oxbow space import`.' }];
-  const answer = await give(space, order);
+  const command = await jsonIn(request);
+  if (!isImportCommand(command)) return [400, { code: 'bad-request', message: 'This is no request of `oxbow space import`.' }];
+  const answer = await give(space, command);
   return ['code' in answer ? 409 : 200, answer];
 }
 

@@ -7,7 +7,7 @@ export interface RecoveryReport extends RecoveryStatus {
   readonly isWaiting: boolean;
   /** True while new work waits for that. */
   readonly holdsNewWork?: boolean;
-  /** The nodes whose counts are missing, and which have not heard of an order. */
+  /** The nodes whose counts are missing, and which have not heard of a command. */
   readonly unanswered: readonly string[];
 }
 

@@ -1,5 +1,5 @@
 /**
- * `oxbow cluster …`: shows a cluster and gives it orders, through the HTTP routes that each node
+ * `oxbow cluster …`: shows a cluster and gives it commands, through the HTTP routes that each node
  * has under `/cluster`.
  */
 import { Command } from 'commander';
@@ -17,7 +17,7 @@ import { spanText } from '../engine/embedded/system/wrong-date.js';
 import {
   groupsText, regroupingText, whyStuck, type PartitionsStatus,
 } from '../cluster/status/partitions-status.js';
-import { ALL_NODES } from '../cluster/order.js';
+import { ALL_NODES } from '../cluster/command.js';
 import type { MovesStatus } from '../cluster/placement/moves.js';
 import { adminToken } from './asking/admin-token.js';
 import type { Answer } from './asking/answer.js';
@@ -51,10 +51,10 @@ export function clusterCommand(): Command {
     .option('--force', 'removes a node that is down for good, even if a file or a planned move may need it'));
   command.addCommand(admin('regroup', 'Merges the groups of a cluster that has one for each partition, while clients write.')
     .option('--preview', 'says what would happen, and changes nothing')
-    .action((flags: AdminFlags) => order('regroup', ALL_NODES, flags)));
+    .action((flags: AdminFlags) => give('regroup', ALL_NODES, flags)));
   command.addCommand(admin('transfer-leader', 'Lets another node lead.')
     .argument('<node>', 'its name')
-    .action((node: string, flags: AdminFlags) => order('transfer-leader', node, flags)));
+    .action((node: string, flags: AdminFlags) => give('transfer-leader', node, flags)));
   command.addCommand(new Command('token')
     .description('Prints the admin token that belongs to a cluster\'s secret, for the page at /cluster.')
     .requiredOption('--cluster-secret-file <file>', 'the same file as of serve')
@@ -62,12 +62,12 @@ export function clusterCommand(): Command {
   return command;
 }
 
-/** An order after which partitions move. */
+/** A command after which partitions move. */
 function moving(name: string, description: string): Command {
   return admin(name, description)
     .argument('<node>', 'its name')
     .option('--preview', 'says which partitions would move, and changes nothing')
-    .action((node: string, flags: AdminFlags) => order(name, node, flags));
+    .action((node: string, flags: AdminFlags) => give(name, node, flags));
 }
 
 function admin(name: string, description: string): Command {
@@ -95,8 +95,8 @@ async function doctor(flags: AdminFlags): Promise<void> {
 const findingText = ({ level, code, message }: Finding): string =>
   `${level === 'error' ? 'ERROR' : level}`.padEnd(8) + `${message}  (${code})`;
 
-/** Any node passes the order on to the leader. */
-async function order(word: string, node: string, flags: AdminFlags): Promise<void> {
+/** Any node passes the command on to the leader. */
+async function give(word: string, node: string, flags: AdminFlags): Promise<void> {
   const name = encodeURIComponent(node);
   const query = `name=${name}${flags.force === true ? '&force' : ''}`;
   const { code, message } = await askNode<Answer>(flags, flags.preview === true

@@ -45,5 +45,5 @@ async function ask(flags: Flags, request: Parameters<typeof askNode>[1]): Promis
   const lines = [recoveryText(report), ...recoveryDetails(report)];
   say(flags.json === true ? JSON.stringify(report) : lines.join('\n'));
   if (report.unanswered.length === 0) return;
-  throw new OxbowError('node-unreachable', `These nodes did not answer, or could not store the order: ${report.unanswered.join(', ')}. Run the command again when they are back.`);
+  throw new OxbowError('node-unreachable', `These nodes did not answer, or could not store the command: ${report.unanswered.join(', ')}. Run the command again when they are back.`);
 }

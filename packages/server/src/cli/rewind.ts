@@ -34,7 +34,7 @@ export async function rewind(
   }
 }
 
-/** An order may be repeated: it then finds less to change. */
+/** A command may be repeated: it then finds less to change. */
 async function give(
   node: NodeFlags, space: SpaceId, atUs: number, isTrial: boolean,
 ): Promise<Rewound> {

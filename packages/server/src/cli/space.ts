@@ -12,7 +12,7 @@ import { Command, Option } from 'commander';
 import {
   errorMessage, isSpaceId, OxbowError, type FileId, type SpaceId,
 } from '@oxbow/sdk/internal';
-import type { NodeErased, OrderResult, SpaceOrder } from '../cluster/order.js';
+import type { NodeErased, CommandResult, SpaceCommand } from '../cluster/command.js';
 import { withStoppedStore } from '../backup/backup-data.js';
 import { commitLines } from '../backup/commit-lines.js';
 import { throughPartialFile } from '../backup/partial-backup.js';
@@ -312,9 +312,9 @@ function mustVersion(text: string): number {
   throw invalid(`cannot use --app-version '${text}': give a whole number from 1`);
 }
 
-async function erase(order: SpaceOrder, flags: SpaceFlags): Promise<void> {
+async function erase(command: SpaceCommand, flags: SpaceFlags): Promise<void> {
   const place = await writablePlace(flags);
-  const details = await detailsIn(place, order.name).catch(async (error: unknown) => {
+  const details = await detailsIn(place, command.name).catch(async (error: unknown) => {
     const isUnknown = error instanceof OxbowError && error.code === 'space-unknown';
     if (!isUnknown || !('node' in place)) throw error;
     // In a recovery, a device may bring back a space that the backup lacks.
@@ -323,32 +323,32 @@ async function erase(order: SpaceOrder, flags: SpaceFlags): Promise<void> {
     return undefined;
   });
   if (details === undefined) {
-    complain(`Warning: the server has no space '${order.name}', so check the name. ` +
+    complain(`Warning: the server has no space '${command.name}', so check the name. ` +
       'The command still applies, because devices could bring such a space back in a recovery.');
   }
-  const { space, rows } = details ?? { space: order.name, rows: 0 };
-  const what = order.kind === 'delete-space'
+  const { space, rows } = details ?? { space: command.name, rows: 0 };
+  const what = command.kind === 'delete-space'
     ? `This deletes '${space}' with ${rows} rows, also on all devices that hold it. It cannot be taken back.`
     : `This erases all that was deleted or overwritten in '${space}'. Its ${rows} rows stay.`;
   await mustBeSure(what, space, flags);
   if ('node' in place) {
     // The rows of files go first, so that the history forgets them, too.
-    if (order.kind === 'forget-history') await eraseFiles(place.node, 'collect', order.name);
-    await eraseOnline(place.node, order);
-    await eraseFiles(place.node, 'sweep', order.name);
-  } else await eraseStopped(place.data, order, flags);
-  const done = order.kind === 'delete-space' ? 'is deleted' : 'has forgotten its history';
-  say(`'${order.name}' ${done}. ${OTHER_COPIES}`);
-  if (order.kind === 'forget-history') say('Take a backup now, because devices can no longer bring back its earlier work.');
+    if (command.kind === 'forget-history') await eraseFiles(place.node, 'collect', command.name);
+    await eraseOnline(place.node, command);
+    await eraseFiles(place.node, 'sweep', command.name);
+  } else await eraseStopped(place.data, command, flags);
+  const done = command.kind === 'delete-space' ? 'is deleted' : 'has forgotten its history';
+  say(`'${command.name}' ${done}. ${OTHER_COPIES}`);
+  if (command.kind === 'forget-history') say('Take a backup now, because devices can no longer bring back its earlier work.');
 }
 
-async function eraseStopped(data: string, order: SpaceOrder, flags: StoreFlags): Promise<void> {
+async function eraseStopped(data: string, command: SpaceCommand, flags: StoreFlags): Promise<void> {
   await withStore(flags, async (s3) => {
-    const hadFiles = (await filesOf(data, order.name)).rows.some(({ state }) => state === 'stored');
+    const hadFiles = (await filesOf(data, command.name)).rows.some(({ state }) => state === 'stored');
     complain('Erasing: the state is written anew, and the log goes on in a new file.');
-    await (await import('../host/lone-node.js')).eraseOffline(data, order);
-    await sweepStopped(data, order.name, s3, hadFiles);
-    if (order.kind === 'delete-space') await sweepKept(data, order.name);
+    await (await import('../host/lone-node.js')).eraseOffline(data, command);
+    await sweepStopped(data, command.name, s3, hadFiles);
+    if (command.kind === 'delete-space') await sweepKept(data, command.name);
   }, data);
   const { setAsideIn } = await import('../engine/embedded/open.js');
   for (const folder of setAsideIn(data)) {
@@ -370,14 +370,14 @@ async function mustBeSure(what: string, space: string, { yes }: SpaceFlags): Pro
 }
 
 /**
- * Gives the order to a running node. The data is gone for all users at once. Then waits until each
- * node has also removed it from its disk.
+ * Gives the command to a running node. The data is gone for all users at once. Then waits until
+ * each node has also removed it from its disk.
  */
-async function eraseOnline(node: NodeFlags, order: SpaceOrder): Promise<void> {
+async function eraseOnline(node: NodeFlags, command: SpaceCommand): Promise<void> {
   const status = await askNode<ServerStatus>(node, { path: '/cluster/status' });
-  const word = order.kind === 'delete-space' ? '/delete' : '/forget-history';
+  const word = command.kind === 'delete-space' ? '/delete' : '/forget-history';
   const { code, message, slot = 0, group } =
-    await askNode<OrderResult>(node, { path: pathOf(word, order.name), method: 'POST' });
+    await askNode<CommandResult>(node, { path: pathOf(word, command.name), method: 'POST' });
   if (code !== 'done') throw new OxbowError(code, message);
   if (isOnDatabase(status)) return complain(DATABASE_COPIES);
   const look = (): Promise<readonly NodeErased[]> => (group === undefined

@@ -1,5 +1,5 @@
 /**
- * The messages with which the nodes of a cluster describe themselves, and pass on orders of
+ * The messages with which the nodes of a cluster describe themselves, and pass on commands of
  * operators. They are sent as JSON, because they are rare and small, and easy to read in a network
  * capture. The same links also carry Paxos messages, which have their own format. The first byte
  * tells the two apart.
@@ -12,7 +12,7 @@ import type { TimekeeperList, TimeMessage } from '../time/message.js';
 import type { StuckSpace } from '../transactions/participant.js';
 import { labelsIn, type NodeLabels } from './node-labels.js';
 import { isMemberId, isNodeName, nameOfMember } from './node-name.js';
-import type { Order, OrderResult, SpaceOrder } from './order.js';
+import type { Command, CommandResult, SpaceCommand } from './command.js';
 
 /**
  * The first byte of each message on the link that carries several sorts. `group`: for a group of a
@@ -160,15 +160,15 @@ export type ClusterMessage =
    * not lead.
    */
   | { readonly kind: 'barrier-slot'; readonly tag: number; readonly slot: number | undefined }
-  /** Passes an operator's order on to the leader, if another node has received it. */
-  | OrderMessage
-  | ({ readonly kind: 'order-result'; readonly tag: number } & OrderResult)
+  /** Passes an operator's command on to the leader, if another node has received it. */
+  | CommandMessage
+  | ({ readonly kind: 'order-result'; readonly tag: number } & CommandResult)
   /** Asks a timekeeper for its clock, or answers. */
   | TimeMessage;
 
-type OrderMessage = { readonly kind: 'order'; readonly tag: number } & (
-  | { readonly what: Order['kind']; readonly name: string; readonly isForced?: boolean }
-  | { readonly what: SpaceOrder['kind']; readonly name: SpaceId }
+type CommandMessage = { readonly kind: 'order'; readonly tag: number } & (
+  | { readonly what: Command['kind']; readonly name: string; readonly isForced?: boolean }
+  | { readonly what: SpaceCommand['kind']; readonly name: SpaceId }
 );
 
 const MEMBERS_MAX = paxosLimits.votersMax + paxosLimits.learnersMax;
@@ -187,7 +187,7 @@ export function decodeClusterMessage(text: string): ClusterMessage | undefined {
     case 'position': return positionOf(fields);
     case 'barrier':
     case 'barrier-slot': return barrierOf(fields);
-    case 'order': return orderOf(fields);
+    case 'order': return commandOf(fields);
     case 'order-result': return resultOf(fields);
     case 'time-question':
     case 'time-answer': return timeOf(fields);
@@ -277,7 +277,7 @@ function barrierOf({ kind, tag, slot }: Fields): ClusterMessage | undefined {
   return slot === undefined || isCount(slot) ? { kind: 'barrier-slot', tag, slot } : undefined;
 }
 
-function orderOf({ tag, what, name, isForced }: Fields): ClusterMessage | undefined {
+function commandOf({ tag, what, name, isForced }: Fields): ClusterMessage | undefined {
   if (!isCount(tag)) return undefined;
   const isOfSpace = what === 'delete-space' || what === 'forget-history';
   if (isOfSpace) return isSpaceId(name) ? { kind: 'order', tag, what, name } : undefined;

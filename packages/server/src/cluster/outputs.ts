@@ -5,9 +5,9 @@
 import type { MemberId } from '../paxos/data/ballot.js';
 import type { Configuration, Member, Membership } from '../paxos/data/configuration.js';
 import type { ClusterMessage } from './cluster-message.js';
-import type { Order, OrderResult } from './order.js';
+import type { Command, CommandResult } from './command.js';
 
-export type { Order, OrderResult, SpaceOrder } from './order.js';
+export type { Command, CommandResult, SpaceCommand } from './command.js';
 
 /**
  * What a member keeps on its disk next to the log: which member of which cluster it is, and how
@@ -62,16 +62,16 @@ export interface ClusterOutputs {
    */
   readonly clocksAllow?: (() => () => boolean) | undefined;
   /**
-   * Asks whether the partitions refuse this order. They may have moved while the order waited for
-   * the clocks. If this returns true, the host has answered the order `tag`.
+   * Asks whether the partitions refuse this command. They may have moved while the command waited
+   * for the clocks. If this returns true, the host has answered the command `tag`.
    */
-  readonly isRefused?: ((order: Order, tag: number) => boolean) | undefined;
+  readonly isRefused?: ((command: Command, tag: number) => boolean) | undefined;
   /**
-   * Let another node lead. The host also answers the order `tag`, because only the log knows which
-   * nodes can lead.
+   * Let another node lead. The host also answers the command `tag`, because only the log knows
+   * which nodes can lead.
    */
   transfer(to: Member, tag: number): void;
-  answer(tag: number, result: OrderResult): void;
+  answer(tag: number, result: CommandResult): void;
   log(
     level: 'debug' | 'info' | 'warn' | 'error',
     event: string,
@@ -81,7 +81,7 @@ export interface ClusterOutputs {
 
 /**
  * What operators should know or do, because this node has no cluster yet, or the cluster is not in
- * order.
+ * command.
  */
 export interface Advice {
   readonly code: string;

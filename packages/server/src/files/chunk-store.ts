@@ -61,7 +61,7 @@ export function spaceOfKey(key: string): SpaceId | undefined {
 
 export const isPlace = (name: string): boolean => /^[1-9]\d{0,15}-[0-9a-f]{1,32}$/.test(name);
 
-export { csnOfPlace } from '../space/file-orders.js';
+export { csnOfPlace } from '../space/file-requests.js';
 
 /** Undefined: this is not the name of a piece. */
 export function pieceOfName(name: string): Piece | undefined {

@@ -2,13 +2,13 @@
 import type { FileRules, SpaceId } from '@oxbow/sdk/internal';
 import type { NodeLimits } from '../clients/limits.js';
 import type { ConnectionOutputs } from '../clients/outputs.js';
-import type { FileAnswer, FileOrder } from '../space/file-orders.js';
+import type { FileAnswer, FileRequest } from '../space/file-requests.js';
 import type { ChunkStore } from './chunk-store.js';
 import type { Generation } from './generation.js';
 
-/** Brings an order to the leader of the space. `done` is always called, in a later input. */
+/** Brings a request to the leader of the space. `done` is always called, in a later input. */
 export type AskLeader =
-  (space: SpaceId, order: FileOrder, done: (answer: FileAnswer) => void) => void;
+  (space: SpaceId, request: FileRequest, done: (answer: FileAnswer) => void) => void;
 
 export interface FileParts {
   readonly rules: FileRules;

@@ -8,7 +8,7 @@ import {
   type FileRow, type OxbowError, type Piece, type Upload,
 } from '@oxbow/sdk/internal';
 import { UnfinishedUploads } from '../clients/unfinished-uploads.js';
-import type { FileRefusal, Grant } from '../space/file-orders.js';
+import type { FileRefusal, Grant } from '../space/file-requests.js';
 import type { PlacedFile } from './file-copies.js';
 import type { FileParts } from './file-parts.js';
 import type { FileService } from './file-service.js';

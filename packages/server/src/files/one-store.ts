@@ -5,7 +5,7 @@ import type { FileCopies, PlacedFile } from './file-copies.js';
 import type { FileParts } from './file-parts.js';
 import { inTurn } from './in-turn.js';
 
-const PLACES_PER_ORDER = 10_000;
+const PLACES_PER_REQUEST = 10_000;
 
 export class OneStore implements FileCopies {
   readonly #parts: FileParts;
@@ -57,8 +57,8 @@ export function deleteUnused(
   { ask, store, generation }: Deleting,
   space: SpaceId, all: readonly string[], done: Done,
 ): void {
-  const slices = Array.from({ length: Math.ceil(all.length / PLACES_PER_ORDER) }, (_, at) =>
-    all.slice(at * PLACES_PER_ORDER, (at + 1) * PLACES_PER_ORDER));
+  const slices = Array.from({ length: Math.ceil(all.length / PLACES_PER_REQUEST) }, (_, at) =>
+    all.slice(at * PLACES_PER_REQUEST, (at + 1) * PLACES_PER_REQUEST));
   inTurn(slices, (places, next) => ask(space, { kind: 'unused', places }, (answer) => {
     if ('code' in answer) return next(new OxbowError(answer.code, answer.message));
     const { places: unused = [] } = answer;

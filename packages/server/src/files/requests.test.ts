@@ -6,7 +6,7 @@ import {
 } from '@oxbow/sdk/internal';
 import { runs, SEED } from '../../../../test/chance.js';
 import { mutate, randomFrame, seededChance } from '../../../sdk/src/protocol/testing/mutate.js';
-import type { Grant } from '../space/file-orders.js';
+import type { Grant } from '../space/file-requests.js';
 import { spaceKey, spaceOfKey } from './chunk-store.js';
 import { readRange, readTarget } from './requests.js';
 import { Tickets } from './tickets.js';

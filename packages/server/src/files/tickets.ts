@@ -3,7 +3,7 @@
  * of a ticket is the HMAC of its grant, so each node with the same secret can calculate it again.
  */
 import { invariant, signableFile, type FileRequest, type Ticket } from '@oxbow/sdk/internal';
-import type { Grant } from '../space/file-orders.js';
+import type { Grant } from '../space/file-requests.js';
 
 /** HMAC-SHA-256 of UTF-8, in hex. */
 export type Hmac = (key: string, text: string) => string;

@@ -22,7 +22,7 @@ import { UPDATE_WAITS } from './predecessors.js';
 import type { Guest } from './spaces/space-directory.js';
 import { SpaceFeed } from './space-feed.js';
 
-export interface BringOrder {
+export interface BringRequest {
   readonly kind: 'bring';
   readonly space: SpaceId;
   readonly file: KeptFile;
@@ -74,15 +74,15 @@ export class KeptUpdates {
     return [...this.#files].some((file) => file.canGoOn);
   }
 
-  begin(order: BringOrder, done: BroughtDone): void {
+  begin(request: BringRequest, done: BroughtDone): void {
     const { certifier } = this.#node.config;
     if (certifier === undefined || this.#files.size >= FILES_MAX) return done();
     const parts = { node: this.#node, group: this.#group, certifier };
-    const file: BroughtFile = new BroughtFile(parts, order, (brought) => {
+    const file: BroughtFile = new BroughtFile(parts, request, (brought) => {
       if (this.#files.delete(file)) done(brought);
     });
     this.#files.add(file);
-    this.#group.spaces.want(order.space, file);
+    this.#group.spaces.want(request.space, file);
   }
 
   /** Call it in each turn, before the group proposes. */
@@ -104,7 +104,7 @@ interface FileParts {
 class BroughtFile implements Guest {
   readonly user = null;
   readonly #parts: FileParts;
-  readonly #order: BringOrder;
+  readonly #request: BringRequest;
   readonly #done: BroughtDone;
   readonly #untilMs: number;
   readonly #awaited: AwaitedSpaces;
@@ -118,10 +118,10 @@ class BroughtFile implements Guest {
   #executed: UpdateId[] = [];
   readonly #brought: Omit<Brought, 'csn'> = { waiting: { indexes: [] }, dropped: { indexes: [] } };
 
-  constructor(parts: FileParts, order: BringOrder, done: BroughtDone) {
+  constructor(parts: FileParts, request: BringRequest, done: BroughtDone) {
     const { node, group, certifier } = parts;
     this.#parts = parts;
-    this.#order = order;
+    this.#request = request;
     this.#done = done;
     this.#untilMs = node.turn.elapsedMs + BRING_MS;
     this.#awaited = new AwaitedSpaces(group.spaces, () => null, node.config.limits.retryMs);
@@ -133,13 +133,13 @@ class BroughtFile implements Guest {
   }
 
   get canGoOn(): boolean {
-    return this.#open !== undefined && this.#next < this.#order.file.updates.length
+    return this.#open !== undefined && this.#next < this.#request.file.updates.length
       && !this.#awaited.isWaiting;
   }
 
   spaceReady(actor: SpaceActor): void {
     const { node, group } = this.#parts;
-    const { space, file } = this.#order;
+    const { space, file } = this.#request;
     const certified = this.#certified;
     const feed = new SpaceFeed(actor, group, node, {
       author: () => ({ replica: NODE, user: null, mayWrite: false }), awaited: this.#awaited,
@@ -163,7 +163,7 @@ class BroughtFile implements Guest {
 
   step(): void {
     const { node: { turn }, group } = this.#parts;
-    const { updates, csn } = this.#order.file;
+    const { updates, csn } = this.#request.file;
     if (turn.elapsedMs >= this.#untilMs) return this.end();
     for (let left = UPDATES_PER_TURN; left > 0 && this.canGoOn && !group.isFull; left--) {
       const signed = updates[this.#next];
@@ -225,13 +225,13 @@ class BroughtFile implements Guest {
   }
 
   #listRest(listed: Listed, code: string): void {
-    for (; this.#next < this.#order.file.updates.length; this.#next++) this.#list(listed, code);
+    for (; this.#next < this.#request.file.updates.length; this.#next++) this.#list(listed, code);
   }
 
   end(brought?: Brought): void {
     this.#open = undefined;
     this.#awaited.letGo();
-    this.#parts.group.spaces.leave(this.#order.space, this);
+    this.#parts.group.spaces.leave(this.#request.space, this);
     this.#done(brought);
   }
 

@@ -128,7 +128,7 @@ test('a server can copy its data from one that was itself refilled, and then kno
     }, WAIT).toEqual(['voter', true, 0]);
   };
   await refill(next, first);
-  await order(first, `transfer-leader?name=${next}`);
+  await command(first, `transfer-leader?name=${next}`);
   await expect.poll(async () => (await theLeader()).name, WAIT).toBe(next);
   await refill(last, await theLeader());
   const { http } = nodes.get(last) ?? first;
@@ -316,7 +316,7 @@ test('if a majority has lost its disks, the remaining server says so, and a back
   const [first = ''] = lost;
   const empty = { ...left, http: await httpOf(first) };
   await expect.poll(async () => (await status(empty)).advice, WAIT).toMatchObject({ code: 'waiting-to-be-filled' });
-  await expect.poll(() => order(left, `add?name=${first}`), WAIT).toMatchObject({ code: 'no-leader' });
+  await expect.poll(() => command(left, `add?name=${first}`), WAIT).toMatchObject({ code: 'no-leader' });
 
   const refusal = (): Promise<unknown> => backupFrom(empty.http).catch((error: unknown) => error);
   await expect.poll(refusal, WAIT).toMatchObject({
@@ -340,8 +340,8 @@ test('if a majority has lost its disks, the remaining server says so, and a back
   const old = expect(start(left.name, list)).rejects.toMatchObject({ code: 'server-stopping' });
   void start(second, list);
   await expect.poll(async () => (await status(founder)).advice, WAIT).toMatchObject({ code: 'cluster-mismatch' });
-  await expect.poll(() => order(founder, `add?name=${left.name}`), WAIT).toMatchObject({ code: 'cluster-mismatch' });
-  await expect.poll(() => order(founder, `add?name=${second}`), WAIT).toMatchObject({ code: 'done' });
+  await expect.poll(() => command(founder, `add?name=${left.name}`), WAIT).toMatchObject({ code: 'cluster-mismatch' });
+  await expect.poll(() => command(founder, `add?name=${second}`), WAIT).toMatchObject({ code: 'done' });
   await expect.poll(async () => (await status(founder)).voters, WAIT).toBe(2);
   expect(await bob.commit(SPACE, 'put', { id: '2', text: 'desk' })).toMatchObject({ csn: 2 });
   await stop(left.name);
@@ -401,11 +401,11 @@ test('a single server can be extended to three while it serves clients', async (
   const bob = await client(first, 'replica-b', 'dev:bob');
   expect((await bob.open(SPACE)).summary.csn).toBe(1);
   for (const name of ['b', 'c']) {
-    await expect.poll(() => order(first, `add?name=${name}`), WAIT).toMatchObject({ code: 'done' });
+    await expect.poll(() => command(first, `add?name=${name}`), WAIT).toMatchObject({ code: 'done' });
   }
   await expect.poll(async () => (await status(first)).voters, WAIT).toBe(3);
   expect(await bob.commit(SPACE, 'put', { id: '2', text: 'desk' })).toMatchObject({ csn: 2 });
-  expect(await order(first, 'transfer-leader?name=b')).toMatchObject({ code: 'done' });
+  expect(await command(first, 'transfer-leader?name=b')).toMatchObject({ code: 'done' });
   await expect.poll(async () => (await theLeader()).name, WAIT).toBe('b');
   const eve = await client(await theLeader(), 'replica-e', 'dev:eve');
   expect((await eve.open(SPACE)).summary.csn).toBe(2);
@@ -418,7 +418,7 @@ test('a single server can be extended even if its file with the first members of
   rmSync(join(folder, 'a', 'member.json'));
   const a = await start('a', list);
   const joined = start('b', list);
-  await expect.poll(() => order(a, 'add?name=b'), WAIT).toMatchObject({ code: 'done' });
+  await expect.poll(() => command(a, 'add?name=b'), WAIT).toMatchObject({ code: 'done' });
   await joined;
   await expect.poll(async () => (await status(a)).voters, WAIT).toBe(2);
 });
@@ -431,12 +431,12 @@ test('a new server that is given the address of a follower finds the leader, and
   const [follower = ''] = [...nodes.keys()].filter((name) => name !== leader.name);
   void start('d', { [follower]: list[follower] ?? a, d });
   const waiting = await httpOf('d');
-  await expect.poll(() => orderAt(waiting, 'add?name=d'), WAIT).toMatchObject({
+  await expect.poll(() => commandAt(waiting, 'add?name=d'), WAIT).toMatchObject({
     code: 'waiting-to-be-added',
     message: expect.stringContaining('`oxbow cluster add d` at one of them') as string,
   });
   const passesOn = nodes.get(follower) ?? leader;
-  await expect.poll(() => order(passesOn, 'add?name=d'), WAIT).toMatchObject({
+  await expect.poll(() => command(passesOn, 'add?name=d'), WAIT).toMatchObject({
     code: 'done', message: expect.stringMatching(/^'d' is a learner/) as string,
   });
   await expect.poll(async () => (await status(leader)).voters, WAIT).toBe(4);
@@ -452,7 +452,7 @@ test('a server that waits to be added to a cluster refuses a backup, because the
   void start('b', list);
   const waiting = await httpOf('b');
   await expect(backupFrom(waiting)).rejects.toMatchObject({ code: 'backup-incomplete' });
-  await expect.poll(() => order(first, 'add?name=b'), WAIT).toMatchObject({ code: 'done' });
+  await expect.poll(() => command(first, 'add?name=b'), WAIT).toMatchObject({ code: 'done' });
   await expect.poll(async () => (await status(first)).voters, WAIT).toBe(2);
   const report = await verifyBackup(await backupFrom(waiting));
   expect([report.spaces, report.caution]).toEqual([1, undefined]);
@@ -477,7 +477,7 @@ test('the last server of a cluster can start without the list of the others', as
   await Promise.all(['a', 'b'].map((name) => start(name, list)));
   // If b is the leader, this command works only after b has learned that a has all data. So try it
   // several times.
-  await expect.poll(async () => order(await theLeader(), 'remove?name=b'), WAIT).toMatchObject({ code: 'done' });
+  await expect.poll(async () => command(await theLeader(), 'remove?name=b'), WAIT).toMatchObject({ code: 'done' });
   await stop('b');
   const left = await theLeader();
   await expect.poll(async () => (await status(left)).voters, WAIT).toBe(1);
@@ -594,9 +594,9 @@ async function findingsOf({ http }: Node): Promise<readonly string[]> {
   return findings.map(({ level, code }) => `${level} ${code}`);
 }
 
-const order = ({ http }: Node, path: string): Promise<unknown> => orderAt(http, path);
+const command = ({ http }: Node, path: string): Promise<unknown> => commandAt(http, path);
 
-async function orderAt(http: string, path: string): Promise<unknown> {
+async function commandAt(http: string, path: string): Promise<unknown> {
   return (await fetch(`${http}/cluster/${path}`, { method: 'POST', headers: bearer })).json();
 }
 

@@ -50,17 +50,17 @@ export class Compaction {
     const rewriteNext = (): void => {
       const node = nodes[results.length];
       if (node === undefined) return done(results);
-      this.#order(node, 'rewrite', (state) => {
+      this.#command(node, 'rewrite', (state) => {
         results.push({ node, ...state });
         rewriteNext();
       });
     };
     allDone<string, CompactionState>(
-      nodes, (node, next) => this.#order(node, 'expire', next),
+      nodes, (node, next) => this.#command(node, 'expire', next),
       () => this.#parts.clock.after(BETWEEN_STEPS_MS, rewriteNext));
   }
 
-  #order(
+  #command(
     node: string, step: FieldsOf<'compact'>['step'], done: (state: CompactionState) => void,
   ): void {
     const { name, clock, questions } = this.#parts;

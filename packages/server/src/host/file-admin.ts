@@ -1,16 +1,16 @@
 /** Carries out what operators ask of a node about files, and looks at the store for `doctor`. */
 import { createHash } from 'node:crypto';
 import { invariant, OxbowError, type Piece, type SpaceId } from '@oxbow/sdk/internal';
-import type { FileOrders } from '../admin/admin-http.js';
+import type { FileCommands } from '../admin/admin-http.js';
 import type { Finding } from '../admin/finding.js';
 import { called, changed } from '../backup/file-copying.js';
-import type { OrderResult } from '../cluster/order.js';
+import type { CommandResult } from '../cluster/command.js';
 import { foreignText } from '../drivers/files/s3-owner.js';
 import { sizeText } from '../drivers/process/disk-room.js';
 import { ChunkTable } from '../engine/postgres/sql/chunk-table.js';
 import type { Reply } from '../files/file-routes.js';
 import type { FileService } from '../files/file-service.js';
-import type { FileAnswer, FileFacts } from '../space/file-orders.js';
+import type { FileAnswer, FileFacts } from '../space/file-requests.js';
 import type { Node } from './node.js';
 import { NO_KEY, type OpenFiles } from './open-files.js';
 
@@ -24,7 +24,7 @@ export interface FileAdminParts {
   readonly folder: string | undefined;
 }
 
-export class FileAdmin implements FileOrders {
+export class FileAdmin implements FileCommands {
   readonly #parts: FileAdminParts;
 
   constructor(parts: FileAdminParts) {
@@ -32,7 +32,7 @@ export class FileAdmin implements FileOrders {
   }
 
   async read(
-    { space, id, place: given }: Parameters<FileOrders['read']>[0], piece: Piece,
+    { space, id, place: given }: Parameters<FileCommands['read']>[0], piece: Piece,
   ): Promise<Uint8Array | undefined> {
     const service = this.#parts.node().files?.service;
     invariant(service !== undefined, 'every server has a place for files');
@@ -43,7 +43,7 @@ export class FileAdmin implements FileOrders {
   }
 
   async write(
-    { space, id }: Parameters<FileOrders['write']>[0], piece: Piece, bytes: Uint8Array,
+    { space, id }: Parameters<FileCommands['write']>[0], piece: Piece, bytes: Uint8Array,
   ): Promise<Reply> {
     const routes = this.#parts.node().files?.routes;
     if (!this.#parts.hasAppFiles) throw new OxbowError('files-off', 'The app has no `files`, so it takes none.');
@@ -65,7 +65,7 @@ export class FileAdmin implements FileOrders {
       .flatMap((part) => (part ? changed((done) => part.sweepEverywhere(space, done)) : [])));
   }
 
-  async adopt(): Promise<OrderResult> {
+  async adopt(): Promise<CommandResult> {
     const { owner, generation } = this.#parts.files() ?? {};
     const { files } = this.#parts.node();
     if (generation === undefined || files === undefined) {

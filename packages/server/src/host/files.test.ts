@@ -203,7 +203,7 @@ test('deleting a space deletes its files, and an older ticket cannot bring them 
   await other.files.upload(photo);
   const ofOther = site.onDisk();
   await team.files.upload(photo);
-  await new Promise((done) => site.server?.order({ kind: 'delete-space', name: 'team' as SpaceId }, done));
+  await new Promise((done) => site.server?.command({ kind: 'delete-space', name: 'team' as SpaceId }, done));
   await vi.waitFor(() => expect(readdirSync(join(site.data, 'files'))).toHaveLength(1), WAIT_MS);
   expect(site.onDisk()).toEqual(ofOther);
   await expect(team.files.upload(photo)).rejects.toThrow('401 ticket-ended');

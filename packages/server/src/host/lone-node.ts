@@ -7,7 +7,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { defineApp, OxbowError } from '@oxbow/sdk/internal';
-import type { OrderResult, SpaceOrder } from '../cluster/outputs.js';
+import type { CommandResult, SpaceCommand } from '../cluster/outputs.js';
 import { lockData } from '../drivers/disk/data-lock.js';
 import { memberNotes } from '../drivers/disk/member-note.js';
 import { silentLogger } from '../drivers/process/log.js';
@@ -29,7 +29,7 @@ const POLL_MS = 20;
  * directory. Errors: `config-invalid` (the folder contains no data or partitions, or its server
  * belongs to a cluster with others), `data-in-use`, and those of `listen`.
  */
-export async function eraseOffline(data: string, order: SpaceOrder): Promise<void> {
+export async function eraseOffline(data: string, command: SpaceCommand): Promise<void> {
   if (!hasState(join(data, 'state'))) {
     throw new OxbowError('config-invalid', `There is no state in '${data}'.`);
   }
@@ -37,7 +37,7 @@ export async function eraseOffline(data: string, order: SpaceOrder): Promise<voi
     throw new OxbowError('config-invalid', `Nothing was erased: the spaces in '${data}' are divided into partitions, ` +
       'which only a running server can change. Start it, and give --url in place of --data.');
   }
-  await whileLocked(data, () => run(data, order));
+  await whileLocked(data, () => run(data, command));
 }
 
 /**
@@ -58,7 +58,7 @@ async function whileLocked(data: string, work: () => Promise<void>): Promise<voi
   await work().finally(() => lock.release());
 }
 
-async function run(data: string, order?: SpaceOrder): Promise<void> {
+async function run(data: string, command?: SpaceCommand): Promise<void> {
   const cluster = resolveCluster(undefined, memberNotes(data).read());
   const parts = { limits: nodeLimits, logger: silentLogger };
   const { open } = await openParts({
@@ -81,8 +81,8 @@ async function run(data: string, order?: SpaceOrder): Promise<void> {
   try {
     node.start();
     await until(() => node.readiness().ready && system.isLeading);
-    if (order === undefined) return;
-    const result = await new Promise<OrderResult>((done) => system.order(order, done));
+    if (command === undefined) return;
+    const result = await new Promise<CommandResult>((done) => system.command(command, done));
     const { code, message, slot = 0 } = result;
     if (code !== 'done') throw new OxbowError(code, message);
     await until(() => system.group.appliedSlot >= slot && !system.isPurging);

@@ -13,7 +13,7 @@ import { FileService } from '../files/file-service.js';
 import { OneStore } from '../files/one-store.js';
 import { Tickets } from '../files/tickets.js';
 import { NO_LEADER } from '../group/tasks/file-tasks.js';
-import type { FileAnswer } from '../space/file-orders.js';
+import type { FileAnswer } from '../space/file-requests.js';
 import type { GroupHostParts } from './loop/group-host.js';
 import type { NodeQuestions } from './questions/node-questions.js';
 
@@ -55,12 +55,12 @@ export class NodeFiles {
       limits, store, generation, clock, random, sha256, rules: fileRules(app.files ?? {}),
       log: (level, event, fields) => logger.log(level, event, fields),
       isLeaderOf: (space) => engine.leaderOf(engine.groupOf(space)) === name,
-      ask: (space, order, done) => {
+      ask: (space, request, done) => {
         const group = engine.groupOf(space);
         const leader = engine.leaderOf(group);
         if (leader === undefined) return clock.soon(() => done(NO_LEADER));
         questions.ask(
-          leader, { what: 'files', group, space, order }, (answer) => done(answer ?? NO_LEADER));
+          leader, { what: 'files', group, space, order: request }, (answer) => done(answer ?? NO_LEADER));
       },
     };
     const { copying } = engine;

@@ -20,7 +20,7 @@ import { SloppyQuorum } from '../keep/quorum.js';
 import { Shelf } from '../keep/shelf.js';
 import {
   keepLimits, unavailable,
-  type KeepAnswer, type KeepLimits, type KeepOrder, type KeptFigures, type Surroundings,
+  type KeepAnswer, type KeepLimits, type KeepRequest, type KeptFigures, type Surroundings,
 } from '../keep/surroundings.js';
 import { ClientSockets } from './loop/client-sockets.js';
 import type { GroupHostParts } from './loop/group-host.js';
@@ -78,7 +78,7 @@ export class NodeKeep {
       log: (level, event, fields) => logger.log(level, event, fields),
       nodes: () => [...new Set([name, ...engine.nodes ?? []])].sort(),
       leaderOf: (space) => engine.leaderOf(engine.groupOf(space)),
-      ask: (to, order, done) => node.questions.ask(to, { what: 'keep', order }, done),
+      ask: (to, request, done) => node.questions.ask(to, { what: 'keep', order: request }, done),
     };
     this.#node = node;
     this.#around = around;
@@ -150,15 +150,15 @@ export class NodeKeep {
   }
 
   /** Carries out what this node or another one asks. */
-  answer(order: Exclude<KeepOrder, { kind: 'bring' }>, done: (answer?: KeepAnswer) => void): void {
+  answer(request: Exclude<KeepRequest, { kind: 'bring' }>, done: (answer?: KeepAnswer) => void): void {
     if (this.#isStopped) return done();
-    switch (order.kind) {
+    switch (request.kind) {
       case 'put':
-        return this.#shelf.put(order.stored, (refusal) => done({ refusal }));
+        return this.#shelf.put(request.stored, (refusal) => done({ refusal }));
       case 'find':
-        return this.#shelf.find(order.space, order.have, (found) => done({ found }));
+        return this.#shelf.find(request.space, request.have, (found) => done({ found }));
       case 'sweep':
-        return this.#handoff.sweep(order.space, (isSwept) =>
+        return this.#handoff.sweep(request.space, (isSwept) =>
           done(isSwept ? {} : { refusal: unavailable('No leader settles it, or a disk fails.') }));
       default:
         // A newer node has asked.

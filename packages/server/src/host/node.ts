@@ -21,10 +21,10 @@ import type { Tickets } from '../files/tickets.js';
 import { clientCalls } from '../group/client-calls.js';
 import { NodeBudgets } from '../group/parts/budgets.js';
 import type { Damage, NodeDamage } from '../group/parts/damage-list.js';
-import { importSteps, type ImportAnswer, type ImportOrder } from '../group/tasks/import-task.js';
+import { importSteps, type ImportAnswer, type ImportCommand } from '../group/tasks/import-task.js';
 import type { Brought } from '../group/kept-updates.js';
 import {
-  REWIND_MS, rewindSteps, type RewindAnswer, type RewindOrder,
+  REWIND_MS, rewindSteps, type RewindAnswer, type RewindCommand,
 } from '../group/tasks/rewind-task.js';
 import { shardingCode } from '../group/sharding-code.js';
 import type { SpaceEntries } from '../space/store/state-store.js';
@@ -40,7 +40,7 @@ import { atLeader, searchHandlers, type HostOf } from './questions/question-hand
 import type { Answered, FieldsOf, Handlers } from './questions/question-kinds.js';
 import { RouterHost } from './forwarding/router-host.js';
 import { SpaceSearch } from './questions/space-search.js';
-import { RecoveryOrders, type SaveRecoveryEnd } from './recovery-orders.js';
+import { RecoveryCommands, type SaveRecoveryEnd } from './recovery-commands.js';
 import { totalOf, type RecoveryEnd, type RecoveryStatus } from '../group/parts/recovery-period.js';
 
 export interface NodeParts extends Pick<
@@ -95,7 +95,7 @@ export class Node<E extends ServingEngine = Engine> {
   readonly #tickets: Tickets | undefined;
   readonly #router: RouterHost;
   readonly #questions: NodeQuestions;
-  readonly #recoveryOrders: RecoveryOrders;
+  readonly #recoveryCommands: RecoveryCommands;
   readonly #search: GroupHostParts['search'] = (search, done) => this.#spaces.search(search, done);
   readonly #spaces: SpaceSearch;
   readonly #watchHeads: GroupHostParts['watchHeads'] = (...given) => this.#heads.of(...given);
@@ -145,7 +145,7 @@ export class Node<E extends ServingEngine = Engine> {
     this.#questions = new NodeQuestions({
       ...parts, tell: (node, bytes) => engine.tell(node, bytes), handlers: this.#handlers(hostOf),
     });
-    this.#recoveryOrders = new RecoveryOrders({
+    this.#recoveryCommands = new RecoveryCommands({
       ...parts, questions: this.#questions, budgets: this.budgets,
       nodes: () => [...new Set([parts.name, ...engine.nodes ?? []])],
     });
@@ -186,7 +186,7 @@ export class Node<E extends ServingEngine = Engine> {
     this.#router.stop();
     this.#heads.stop();
     this.#expiry.stop();
-    this.#recoveryOrders.stop();
+    this.#recoveryCommands.stop();
     this.#questions.stop();
     this.engine.stop(done);
   }
@@ -223,14 +223,14 @@ export class Node<E extends ServingEngine = Engine> {
 
   /** Asks all nodes how far the recovery of this history has come. */
   recovery(
-    order: FieldsOf<'recovery'>, done: (status: RecoveryStatus, unanswered: string[]) => void,
+    command: FieldsOf<'recovery'>, done: (status: RecoveryStatus, unanswered: string[]) => void,
   ): void {
-    this.#recoveryOrders.give(order, done);
+    this.#recoveryCommands.give(command, done);
   }
 
   #recoveryHere({ history, ends }: FieldsOf<'recovery'>, done: Answered<'recovery'>): void {
     if (ends) {
-      return this.#recoveryOrders.endHere(history, (isSaved) =>
+      return this.#recoveryCommands.endHere(history, (isSaved) =>
         (isSaved ? this.#recoveryHere({ history, ends: false }, done) : done()));
     }
     const period = this.budgets.recoveryOf(history, this.#parts.clock.now());
@@ -263,27 +263,27 @@ export class Node<E extends ServingEngine = Engine> {
         host.request<Brought>(
           ({ kept }, answer) => kept.begin(order, answer), (brought) => done({ brought }));
       },
-      'recovery': (order, done) => this.#recoveryHere(order, done),
-      'compact': (order, done) => done(this.compaction?.answer(order)),
+      'recovery': (command, done) => this.#recoveryHere(command, done),
+      'compact': (command, done) => done(this.compaction?.answer(command)),
       'damage': (_, done) => done(this.damage),
       'reauthorize': ({ user }, done) => reauthorize(user, done),
       'reauthorize-all': (_, done) => reauthorize(EVERYBODY, done),
     };
   }
 
-  /** Passes an order of `oxbow space import` to the leader of the space. */
-  import(space: SpaceId, order: ImportOrder, done: (answer: ImportAnswer) => void): void {
+  /** Passes a command of `oxbow space import` to the leader of the space. */
+  import(space: SpaceId, command: ImportCommand, done: (answer: ImportAnswer) => void): void {
     const { group, leader, none } = this.#leaderOf(space, 'imports');
     if (leader === undefined) return done(none);
-    const question = { what: 'import', group, space, order } as const;
+    const question = { what: 'import', group, space, order: command } as const;
     this.#questions.ask(leader, question, (answer) => done(answer ?? none));
   }
 
   /** The same for `oxbow space rewind`. */
-  rewind(space: SpaceId, order: RewindOrder, done: (answer: RewindAnswer) => void): void {
+  rewind(space: SpaceId, command: RewindCommand, done: (answer: RewindAnswer) => void): void {
     const { group, leader, none } = this.#leaderOf(space, 'this command');
     if (leader === undefined) return done(none);
-    const question = { what: 'rewind', group, space, order } as const;
+    const question = { what: 'rewind', group, space, order: command } as const;
     this.#questions.ask(leader, question, (answer) => done(answer ?? none));
   }
 
@@ -303,7 +303,7 @@ export class Node<E extends ServingEngine = Engine> {
       ...this.#parts, ...among, log, store, logger, hasOthers, budgets: this.budgets,
       search: this.#search, watchHeads: this.#watchHeads, loadQueue: this.#loadQueue,
       tickets: this.#tickets, calls: clientCalls, sharding: among && shardingCode,
-      onHistory: (history) => this.#recoveryOrders.awaitEnd(history),
+      onHistory: (history) => this.#recoveryCommands.awaitEnd(history),
       saved: (batches) => {
         saved?.(batches);
         this.files?.replicator?.saved(batches);

@@ -12,7 +12,7 @@ import type { Certifier } from '../clients/certifier.js';
 import type { ConnectionOutputs, Counter } from '../clients/outputs.js';
 import type { ChunkStore } from '../files/chunk-store.js';
 import type { GroupConfig } from '../group/parts/config.js';
-import type { Brought, BringOrder } from '../group/kept-updates.js';
+import type { Brought, BringRequest } from '../group/kept-updates.js';
 
 export interface Quorum {
   /** How many nodes get a copy of each file. */
@@ -56,13 +56,13 @@ export interface KeptFigures {
   readonly stuck: number;
 }
 
-export type KeepOrder =
+export type KeepRequest =
   | { readonly kind: 'put'; readonly stored: StoredFile }
   | { readonly kind: 'find'; readonly space: SpaceId; readonly have: readonly NameAndVersion[] }
   /** Hand off the files of this space now, because an operator has erased data. */
   | { readonly kind: 'sweep'; readonly space: SpaceId }
   /** For the leader of the space. */
-  | BringOrder;
+  | BringRequest;
 
 export interface KeepRefusal {
   readonly code: 'keep-full' | 'keep-unavailable' | 'keep-forbidden';
@@ -96,5 +96,5 @@ export interface Surroundings {
   /** Undefined: this node knows of no leader. */
   readonly leaderOf: (space: SpaceId) => string | undefined;
   /** `done` is called in a later turn. Undefined: the node is silent, or keeps no files. */
-  readonly ask: (node: string, order: KeepOrder, done: (answer?: KeepAnswer) => void) => void;
+  readonly ask: (node: string, request: KeepRequest, done: (answer?: KeepAnswer) => void) => void;
 }

@@ -107,7 +107,7 @@ test('nothing is divided while a node runs without partitions, also if the leade
   cluster.kill(first);
   cluster.start(first);
   writer.write(2_000);
-  expect(cluster.order({ kind: 'transfer', name: first })).toBe('done');
+  expect(cluster.command({ kind: 'transfer', name: first })).toBe('done');
   writer.write(5_000);
   expect(cluster.upNodes[0]).toBe(first);
   const awaited = NODES.filter((name) => name !== first);
@@ -125,7 +125,7 @@ test('a division waits for a lost node until it is removed, and then goes on, al
   expect(cluster.statusOf(leader)).toMatchObject({ undivided: SLOTS, awaited: [lost] });
   cluster.setBackMs = 3_600_000;
   cluster.pass(1_000);
-  expect(cluster.order({ kind: 'remove', name: lost })).toBe('done');
+  expect(cluster.command({ kind: 'remove', name: lost })).toBe('done');
   for (let ms = 0; ms < 20_000 && cluster.statusOf(leader)?.isDivided !== true; ms += 500) cluster.pass(500);
   expect(cluster.statusOf(leader)).toMatchObject({ undivided: 0, isDivided: true });
   expect(cluster.spacesIn(leader, 0)).toEqual(['rooms']);

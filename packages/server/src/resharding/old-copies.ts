@@ -1,6 +1,6 @@
 /**
  * A source that goes on after a regrouping still has old copies of the spaces that it has given
- * away. Its leader orders all members to delete them (space/store/moved-spaces.ts). The others only
+ * away. Its leader tells all members to delete them (space/store/moved-spaces.ts). The others only
  * watch for the end, because an erasure is not complete while a node has such a copy.
  */
 import type { SpaceId } from '@oxbow/sdk/internal';
@@ -19,8 +19,8 @@ export interface OldCopiesParts {
   /** Whether any node leads the group, and whether this one does. */
   readonly isLed: (group: number) => boolean;
   readonly isLeading: (group: number) => boolean;
-  /** Writes an order into the log of the group. It may get lost. */
-  readonly propose: (group: number, order: Uint8Array) => void;
+  /** Writes a control entry into the log of the group. It may get lost. */
+  readonly propose: (group: number, entry: Uint8Array) => void;
 }
 
 const AGAIN_MS = 1_000;

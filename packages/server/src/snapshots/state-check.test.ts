@@ -7,7 +7,7 @@ import type { Configuration } from '../paxos/data/configuration.js';
 import { checkLimits } from './limits.js';
 import { decodeCheckMessage, encodeCheckMessage, isCheckFrame } from './state-check-message.js';
 import { StateCheck, type CheckMessage } from './state-check.js';
-import { decodeCommand, encodeCommand, isCommand } from './state-command.js';
+import { decodeCheckEntry, encodeCheckEntry, isCheckEntry } from './check-entry.js';
 
 const id = (name: string): MemberId => name as MemberId;
 const member = (name: string) => ({ id: id(name), name, peerAddress: 'p', clientUrl: 'c' });
@@ -191,12 +191,12 @@ describe('a check that all servers of a cluster have the same data', () => {
   });
 });
 
-test('the first byte of a log entry tells whether it contains a command or commits', () => {
-  expect(isCommand(encodeCommand())).toBe(true);
-  expect(decodeCommand(encodeCommand())).toEqual({ kind: 'check-state' });
-  expect(decodeCommand(Buffer.from('{"kind":"of-tomorrow"}'))).toBeUndefined();
-  expect(decodeCommand(Buffer.from('{"kind":"check-state"}'))).toBeUndefined();
-  expect(isCommand(Buffer.from(encodeBatch([])))).toBe(false);
+test('the first byte of a log entry tells whether it starts a comparison or has commits', () => {
+  expect(isCheckEntry(encodeCheckEntry())).toBe(true);
+  expect(decodeCheckEntry(encodeCheckEntry())).toEqual({ kind: 'check-state' });
+  expect(decodeCheckEntry(Buffer.from('{"kind":"of-tomorrow"}'))).toBeUndefined();
+  expect(decodeCheckEntry(Buffer.from('{"kind":"check-state"}'))).toBeUndefined();
+  expect(isCheckEntry(Buffer.from(encodeBatch([])))).toBe(false);
 });
 
 test('any bytes are either a valid message of the check, or refused with the error bad-message', async () => {

@@ -4,7 +4,7 @@
  * the data of one server, and nothing else would ever notice (Chandra et al., "Paxos Made Live",
  * 2007, §6.2; etcd's corruption check).
  *
- * The leader writes a command into the log. At exactly that position in the log, each server
+ * The leader writes an entry into the log. At exactly that position in the log, each server
  * calculates a checksum of its data (the digest), and sends it to the leader. If a majority has the
  * same digest, that one is right, and every server with a different one replaces its data. If there
  * is no such majority, no data is changed, and an operator must decide.
@@ -21,7 +21,7 @@ export type CheckMessage =
 
 export interface CheckOutputs {
   /**
-   * Writes the command that starts a comparison into the log (`encodeCommand`). The log may refuse
+   * Writes the entry that starts a comparison into the log (`encodeCheckEntry`). The log may refuse
    * it.
    */
   propose(): void;
@@ -91,7 +91,7 @@ export class StateCheck {
     this.#nextAt = this.#isLeading ? now + this.#config.limits.firstMs : undefined;
   }
 
-  /** Call this when the command that starts a comparison is in the log of a majority. */
+  /** Call this when the entry that starts a comparison is in the log of a majority. */
   chosen(slot: number, now: number): void {
     if (this.#isLeading) {
       this.#round = { slot, startedAt: now, digests: new Map() };

@@ -150,7 +150,7 @@ export class StateFetch {
     this.#now = now;
     const fetch = this.#fetch;
     if (fetch === undefined || fetch.from !== from || fetch.number !== message.fetch) return;
-    if (fetch.phase === 'finishing') return this.#onLateWord(fetch, message);
+    if (fetch.phase === 'finishing') return this.#onLateMessage(fetch, message);
     if (fetch.phase === 'waiting') return;
     fetch.dueAt = now + this.#config.limits.silentMs;
     switch (message.kind) {
@@ -297,7 +297,7 @@ export class StateFetch {
    * Called for messages that arrive when all chunks are there. If the other server has lost its
    * snapshot and offers a new one, this declines it.
    */
-  #onLateWord(fetch: Fetch, message: StateMessage): void {
+  #onLateMessage(fetch: Fetch, message: StateMessage): void {
     if (message.kind !== 'head' || message.isResumed) return;
     this.#say(fetch, { kind: 'end', fetch: fetch.number });
   }

@@ -1,6 +1,6 @@
 import type { ReplicaId, SpaceId } from '@oxbow/sdk/internal';
 import { expect, it } from 'vitest';
-import { isWord, wordFields } from '../log/log-format.js';
+import { isControlEntry, controlEntryFields } from '../log/log-format.js';
 import { decodeLogEntry, encodeLogEntry } from './log-records.js';
 import type { TransactionRecord } from './log-records.js';
 
@@ -39,6 +39,6 @@ it('does not read an entry with a record of a newer version', () => {
 
 it('makes programs of the log format 3 stop', () => {
   const payload = new TextEncoder().encode(encodeLogEntry({ records, batches: [] }));
-  expect(isWord(payload)).toBe(false);
-  expect(() => wordFields(payload)).toThrow(expect.objectContaining({ code: 'log-newer' }));
+  expect(isControlEntry(payload)).toBe(false);
+  expect(() => controlEntryFields(payload)).toThrow(expect.objectContaining({ code: 'log-newer' }));
 });

@@ -19,7 +19,7 @@ export class Unsettled {
     this.apply({ records, batches: [] });
   }
 
-  /** Words from which the same list can be made again. */
+  /** Records from which the same list can be made again. */
   get records(): readonly TransactionRecord[] {
     return [...this.#holds.values(), ...this.#owed.values()];
   }

@@ -8,7 +8,7 @@ type Faults = NonNullable<Scene['faults']>;
 type ServerFaults = NonNullable<Faults['servers']>;
 
 /** Nodes lose their disks, or single bits of their logs change. */
-const LOST_DISKS: Faults = { servers: { loseEveryMs: 700, orderEveryMs: 0, spares: 0 } };
+const LOST_DISKS: Faults = { servers: { loseEveryMs: 700, commandEveryMs: 0, spares: 0 } };
 /** The log has small files, and servers often start anew and read it. */
 const SMALL_FILES: Faults = {
   segmentBytes: 16 * 1_024, mutateEveryMs: 100, titleChars: 0,
@@ -28,7 +28,7 @@ export const only = (
   partitions: Partial<PartitionSwarm>, servers: ServerFaults = {},
 ): ServerFaults => ({
   spares: 0, crashEveryMs: 0, crashInSync: 0, pauseEveryMs: 0, stallEveryMs: 0, cutEveryMs: 0,
-  failEveryMs: 0, loseEveryMs: 0, orderEveryMs: 0, stopEveryMs: 0, eraseEveryMs: 0, wallJumpEveryMs: 0,
+  failEveryMs: 0, loseEveryMs: 0, commandEveryMs: 0, stopEveryMs: 0, eraseEveryMs: 0, wallJumpEveryMs: 0,
   driftPpm: 0, ...servers, partitions: { ...STEADY, ...partitions },
 });
 
@@ -256,7 +256,7 @@ const bugs: readonly ListedBug[] = [
     breaks: 'everything settles once the faults are over',
     faults: {
       ...soundClients({ count: 1 }), turmoilMs: 4_000, mutateEveryMs: 2_000,
-      servers: only({ count: 2, lateEveryMs: 500 }, { orderEveryMs: 150, cutEveryMs: 500 }),
+      servers: only({ count: 2, lateEveryMs: 500 }, { commandEveryMs: 150, cutEveryMs: 500 }),
     },
     file: `${server}/engine/embedded/placing.ts`,
     find: 'if (stuck.length === 0) return undefined;',

@@ -29,7 +29,7 @@ export const onDatabase = ({ database, statements, servers, programs, ...others 
     app: {}, ...others,
     programs: { crashEveryMs: 0, partitionEveryMs: 0, offlineEveryMs: 0, ...programs },
     servers: {
-      spares: 0, crashEveryMs: 0, pauseEveryMs: 0, cutEveryMs: 0, orderEveryMs: 0, stopEveryMs: 0, eraseEveryMs: 0,
+      spares: 0, crashEveryMs: 0, pauseEveryMs: 0, cutEveryMs: 0, commandEveryMs: 0, stopEveryMs: 0, eraseEveryMs: 0,
       ...servers,
     },
     database: {

@@ -8,7 +8,7 @@ import { inScene, type ListedBug, type PlantedBug } from './planted-bug.js';
 const server = 'packages/server/src';
 
 /** Nodes lose their disks, or single bits of their logs change. */
-const LOST_DISKS: Scene['faults'] = { servers: { loseEveryMs: 700, orderEveryMs: 0, spares: 0 } };
+const LOST_DISKS: Scene['faults'] = { servers: { loseEveryMs: 700, commandEveryMs: 0, spares: 0 } };
 const ERASURES: Scene['faults'] = { servers: { eraseEveryMs: 700 }, programs: { offlineEveryMs: 2_000 } };
 
 const bugs: readonly ListedBug[] = [
@@ -87,7 +87,7 @@ const bugs: readonly ListedBug[] = [
       app: { upgradeAtMs: 1_500, serverAtMs: 1_500, newer: 0.5, changed: 0.6, restarts: 1 },
       // Each restart upgrades a server, so other faults would soon leave no older one.
       servers: {
-        orderEveryMs: 0, spares: 0, crashEveryMs: 0, crashInSync: 0, stopEveryMs: 0, failEveryMs: 0,
+        commandEveryMs: 0, spares: 0, crashEveryMs: 0, crashInSync: 0, stopEveryMs: 0, failEveryMs: 0,
         loseEveryMs: 0, eraseEveryMs: 0, cutEveryMs: 0, pauseEveryMs: 0, stallEveryMs: 0,
         downMs: 20, store: { meanMs: 1, slow: 0, tears: false },
       },

@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto';
 import { formIn } from '@oxbow/sdk/internal';
 import type { Receipt } from '../../../../packages/sdk/src/replica/log/receipt.js';
-import type { ImportOrder, NumberedLine } from '../../../../packages/server/src/group/tasks/import-task.js';
+import type { ImportCommand, NumberedLine } from '../../../../packages/server/src/group/tasks/import-task.js';
 import { readExportLine } from '../../../../packages/server/src/space/import/export-lines.js';
 import { checkEqualRows, checkNoDoubleBooking, canonical, rowsAfter, Truth, Violation } from '../checks/checkers.js';
 import { tentativeRows } from '../checks/oracle.js';
@@ -37,8 +37,8 @@ const STEP_MS = 30_000;
 /** The apps stay open at least this long after the export. */
 const OPEN_MS = 3_000;
 const LOADED_MS = 5_000;
-/** One order is one commit, which must fit into the small log entries of the simulation. */
-const LINES_PER_ORDER = 3;
+/** One command is one commit, which must fit into the small log entries of the simulation. */
+const LINES_PER_COMMAND = 3;
 
 export class Move {
   readonly #parts: MoveParts;
@@ -109,7 +109,7 @@ export class Move {
     }
   }
 
-  /** Gives the orders of `oxbow space import`, which itself cannot run in virtual time. */
+  /** Gives the commands of `oxbow space import`, which itself cannot run in virtual time. */
   #import(file: string, servers: Servers): void {
     const spaces: { readonly name: string; readonly outcomesSince: number; readonly lines: NumberedLine[]; version: number }[] = [];
     file.trimEnd().split('\n').forEach((text, at) => {
@@ -122,13 +122,13 @@ export class Move {
     });
     const id = createHash('sha256').update(file).digest('hex');
     for (const { name, outcomesSince, lines, version } of spaces) {
-      const give = (step: ImportOrder['step'], from: number, count = 0): void => {
-        const order = { step, id, from, version, outcomesSince, lines: lines.slice(from, from + count), dates: 'text', origin: 'exported' } as const;
-        const answer = this.#await<object>('the import', (done) => servers.import(spaceId(name), order, done));
+      const give = (step: ImportCommand['step'], from: number, count = 0): void => {
+        const command = { step, id, from, version, outcomesSince, lines: lines.slice(from, from + count), dates: 'text', origin: 'exported' } as const;
+        const answer = this.#await<object>('the import', (done) => servers.import(spaceId(name), command, done));
         if ('code' in answer) throw new Violation(PROMISE, `${step} of ${name}: ${JSON.stringify(answer)}`);
       };
       give('begin', 0);
-      for (let from = 0; from < lines.length; from += LINES_PER_ORDER) give('take', from, LINES_PER_ORDER);
+      for (let from = 0; from < lines.length; from += LINES_PER_COMMAND) give('take', from, LINES_PER_COMMAND);
       give('end', lines.length);
     }
   }

@@ -1,6 +1,6 @@
 /** One simulated server without a disk. It runs the real node with the real PostgreSQL engine. */
 import { appliedEntry, type SpaceId } from '@oxbow/sdk/internal';
-import type { OrderResult, SpaceOrder } from '../../../../packages/server/src/cluster/order.js';
+import type { CommandResult, SpaceCommand } from '../../../../packages/server/src/cluster/command.js';
 import type { OpenGroup, OtherGroups } from '../../../../packages/server/src/engine/engine.js';
 import type { Database, Look, TermId } from '../../../../packages/server/src/engine/postgres/database.js';
 import { PostgresEngine } from '../../../../packages/server/src/engine/postgres/engine.js';
@@ -154,10 +154,10 @@ export class DatabaseNode {
     world.after(KILLED_MS, end);
   }
 
-  erase(order: SpaceOrder): void {
-    const traced = ({ code }: OrderResult): void =>
-      this.#parts.setting.world.trace(`${order.kind} ${order.name}: ${code}`);
-    if (this.isRunning) this.#node?.engine.erase(order, traced);
+  erase(command: SpaceCommand): void {
+    const traced = ({ code }: CommandResult): void =>
+      this.#parts.setting.world.trace(`${command.kind} ${command.name}: ${code}`);
+    if (this.isRunning) this.#node?.engine.erase(command, traced);
   }
 
   takeForDead({ node, term, batch }: Look['members'][number]): void {

@@ -87,7 +87,7 @@ export class DatabaseServers implements Part {
     turmoil.every(servers.pauseEveryMs, () => this.#freeze(this.#victim()));
     turmoil.every(servers.stopEveryMs, () => this.#stop(this.#victim()));
     turmoil.every(servers.cutEveryMs, () => this.#cut(this.#victim()));
-    turmoil.every(servers.orderEveryMs, () => this.#addOrRemove());
+    turmoil.every(servers.commandEveryMs, () => this.#addOrRemove());
     turmoil.every(servers.eraseEveryMs, () => random.pick(this.#nodes).erase({
       kind: random.pick(['delete-space', 'forget-history'] as const), name: this.#anySpace(),
     }));

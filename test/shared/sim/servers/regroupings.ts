@@ -2,10 +2,10 @@
  * The operator of a run that regroups (../regrouping.ts), and the kills and updates that are aimed
  * at its steps. These go on when the other faults are over, until the groups are at rest.
  *
- * In a run with an outage, the operator keeps the last order until all other faults are over. The
+ * In a run with an outage, the operator keeps the last command until all other faults are over. The
  * node that is then killed stays down, and all spaces must be served without it.
  */
-import { ALL_NODES, type Order } from '../../../../packages/server/src/cluster/order.js';
+import { ALL_NODES, type Command } from '../../../../packages/server/src/cluster/command.js';
 import { Violation } from '../checks/checkers.js';
 import type { Customer, Service } from '../checks/service.js';
 import { STEPS, type Regrouping, type Step } from '../regrouping.js';
@@ -28,9 +28,9 @@ interface Outage {
 
 /** Updates after these steps race with the seals, or with the last copies. */
 const BUSY: readonly Step[] = ['group-prepared', 'partitions-leave'];
-/** The operator repeats an order that was refused, or got no answer. */
+/** The operator repeats a command that was refused, or got no answer. */
 const REPEAT_MS = 200;
-/** Without faults, a step comes within this time after the order, if the change has it at all. */
+/** Without faults, a step comes within this time after the command, if the change has it at all. */
 const STEP_MS = 4_000;
 
 export class Regroupings implements Service {
@@ -42,10 +42,10 @@ export class Regroupings implements Service {
   readonly isRepaired = true;
   readonly #parts: RegroupingsParts;
   readonly #random: Random;
-  /** Orders that the cluster has not accepted yet, the next one first. */
-  readonly #orders: Order[] = [];
-  /** The order that waits for the outage. */
-  #kept: Order | undefined;
+  /** Commands that the cluster has not accepted yet, the next one first. */
+  readonly #commands: Command[] = [];
+  /** The command that waits for the outage. */
+  #kept: Command | undefined;
   /** The steps that any node has logged, with the numbers of their groups. */
   readonly #seen = new Set<string>();
   #outage: Outage | undefined;
@@ -57,51 +57,51 @@ export class Regroupings implements Service {
 
   start(): void {
     const { setting: { world, swarm }, swarm: { change, secondAfterMs } } = this.#parts;
-    const add: Order = { kind: 'add', name: 'n4' };
-    const drain: Order = { kind: 'drain', name: this.#random.pick(this.#parts.nodes).name };
+    const add: Command = { kind: 'add', name: 'n4' };
+    const drain: Command = { kind: 'drain', name: this.#random.pick(this.#parts.nodes).name };
     const [first, second] = {
       join: [add, drain],
       drain: [drain, { ...drain, kind: 'add' } as const],
       merge: [{ kind: 'regroup', name: ALL_NODES } as const, add],
       divide: [undefined, add],
     }[change];
-    const orders = secondAfterMs === undefined ? [first] : [first, second];
-    if (swarm.outage !== undefined) this.#kept = orders.pop();
-    orders.forEach((order, at) => {
+    const commands = secondAfterMs === undefined ? [first] : [first, second];
+    if (swarm.outage !== undefined) this.#kept = commands.pop();
+    commands.forEach((command, at) => {
       const atMs = (swarm.servers.partitions?.calmMs ?? 0) + at * (secondAfterMs ?? 0);
-      if (order !== undefined) world.after(atMs, () => this.#give(order));
+      if (command !== undefined) world.after(atMs, () => this.#give(command));
     });
   }
 
-  #give(order: Order): void {
-    if (this.#orders.push(order) === 1) this.#repeat();
+  #give(command: Command): void {
+    if (this.#commands.push(command) === 1) this.#repeat();
   }
 
   #repeat(): void {
     const { setting: { world }, nodes } = this.#parts;
-    const [order] = this.#orders;
-    if (order === undefined) return;
+    const [command] = this.#commands;
+    if (command === undefined) return;
     const leader = nodes.find((node) => node.isLeading && !node.process.isPaused);
-    // An order is for a cluster that has its partitions, and knows all its nodes.
+    // A command is for a cluster that has its partitions, and knows all its nodes.
     const moves = leader?.partitionsStatus?.moves;
     const isKnown = (name: string): boolean => moves?.nodes.some((node) => node.name === name) === true;
-    const isDrained = moves?.nodes.find(({ name }) => name === order.name)?.isDrained;
-    const isDone = order.kind === 'regroup'
-      ? leader?.map?.mayRegroup === true : isDrained === (order.kind === 'drain');
-    if (isDone) this.#orders.shift();
-    else if (isKnown(order.kind === 'drain' ? order.name : 'n1')) leader?.order(order);
-    if (this.#orders.length > 0) world.after(REPEAT_MS, () => this.#repeat());
+    const isDrained = moves?.nodes.find(({ name }) => name === command.name)?.isDrained;
+    const isDone = command.kind === 'regroup'
+      ? leader?.map?.mayRegroup === true : isDrained === (command.kind === 'drain');
+    if (isDone) this.#commands.shift();
+    else if (isKnown(command.kind === 'drain' ? command.name : 'n1')) leader?.command(command);
+    if (this.#commands.length > 0) world.after(REPEAT_MS, () => this.#repeat());
   }
 
-  /** True if all orders are carried out, as `oxbow cluster status` tells the operator. */
+  /** True if all commands are carried out, as `oxbow cluster status` tells the operator. */
   get isSettled(): boolean {
     const leader = this.#parts.nodes.find(({ isLeading }) => isLeading);
-    return this.#orders.length === 0 && leader?.partitionsStatus?.moves?.isAtRest === true;
+    return this.#commands.length === 0 && leader?.partitionsStatus?.moves?.isAtRest === true;
   }
 
   get state(): string {
     const status = this.#parts.nodes.find(({ isLeading }) => isLeading)?.partitionsStatus;
-    return JSON.stringify({ orders: this.#orders, regroupings: status?.regroupings, moves: status?.moves });
+    return JSON.stringify({ commands: this.#commands, regroupings: status?.regroupings, moves: status?.moves });
   }
 
   /** Call this with each event that a node logs. */
@@ -155,7 +155,7 @@ export class Regroupings implements Service {
 
   begin(): void {
     const { setting: { world }, swarm: { steps: [step = STEPS[0]] } } = this.#parts;
-    if (this.#kept === undefined) throw new Error('This run has no order for its outage.');
+    if (this.#kept === undefined) throw new Error('This run has no command for its outage.');
     const outage: Outage = { step };
     this.#outage = outage;
     this.#give(this.#kept);

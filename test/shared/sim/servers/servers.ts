@@ -176,7 +176,7 @@ export class Servers implements Part {
     turmoil.every(swarm.cutEveryMs, () => this.#cut());
     turmoil.every(swarm.failEveryMs, () => anyNode().directory.fail());
     turmoil.every(swarm.loseEveryMs, () => this.#loseSome());
-    turmoil.every(swarm.orderEveryMs, () => this.#order());
+    turmoil.every(swarm.commandEveryMs, () => this.#command());
     turmoil.every(swarm.stopEveryMs, () => this.#stop(anyNode()));
     turmoil.every(swarm.eraseEveryMs, () => this.#erase());
     this.#planFaultsOfGroups();
@@ -207,7 +207,7 @@ export class Servers implements Part {
     turmoil.every(partitions.handOverEveryMs, () => anyNode().handOver(this.#random.unit()));
   }
 
-  /** Gives an order of `oxbow space import`. */
+  /** Gives a command of `oxbow space import`. */
   import(...given: Parameters<SimNode['import']>): void {
     this.#leader?.import(...given);
   }
@@ -330,8 +330,8 @@ export class Servers implements Part {
    * ids. If an operator adds or removes nodes in this run, it is always true.
    */
   #areAllRefilled(): boolean {
-    const { count, orderEveryMs } = this.#swarm;
-    if (orderEveryMs > 0) return true;
+    const { count, commandEveryMs } = this.#swarm;
+    if (commandEveryMs > 0) return true;
     const ids = new Set<string | undefined>(this.#newestConfiguration()?.voters.map(({ id }) => id));
     return this.#nodes.slice(0, count).every(({ id }) => ids.has(id));
   }
@@ -386,7 +386,7 @@ export class Servers implements Part {
   /** Makes any node the leader, whether it already has the new version or not. */
   #handOver(): void {
     const { name } = this.#random.pick(this.#nodes.slice(0, this.#swarm.count));
-    this.#leader?.order({ kind: 'transfer', name });
+    this.#leader?.command({ kind: 'transfer', name });
   }
 
   #crashSome(): void {
@@ -534,7 +534,7 @@ export class Servers implements Part {
 
   /** Damages the node's data, unless too few intact nodes would be left. */
   #maybeLose(victim: SimNode): void {
-    if (this.#swarm.orderEveryMs > 0 || !this.#canLose(victim)) return;
+    if (this.#swarm.commandEveryMs > 0 || !this.#canLose(victim)) return;
     // While groups come and go, only a single loss is sure to leave each of them a majority.
     if (this.#regroupings !== undefined && this.#hasLostData) return;
     this.#hasLostData = true;
@@ -547,7 +547,7 @@ export class Servers implements Part {
     this.#restartLater(victim);
   }
 
-  #order(): void {
+  #command(): void {
     const leader = this.#leader;
     // Partitions are made when all servers of the operator's list are there.
     if (this.#swarm.partitions !== undefined && leader?.hasPartitions !== true) return;
@@ -557,13 +557,13 @@ export class Servers implements Part {
     const kinds = ['add', 'add', 'transfer', 'remove'] as const;
     const kind = this.#random.pick(this.#swarm.partitions === undefined ? kinds : [...kinds, 'drain', 'drain'] as const);
     if (kind === 'remove' && voters.length < 3) return;
-    node?.order({ kind, name });
+    node?.command({ kind, name });
   }
 
   #erase(): void {
     // reason: the simulation's spaces have valid names.
     const name = this.#random.pick(this.#setting.swarm.spaces) as SpaceId;
     const kind = this.#random.pick(['delete-space', 'forget-history'] as const);
-    this.#anyNode().order({ kind, name });
+    this.#anyNode().command({ kind, name });
   }
 }

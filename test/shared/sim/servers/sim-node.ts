@@ -4,7 +4,7 @@
  * real server: it puts damaged data aside, and restarts a node that has ended.
  */
 import type { OxbowError } from '@oxbow/sdk/internal';
-import type { Order, SpaceOrder } from '../../../../packages/server/src/cluster/outputs.js';
+import type { Command, SpaceCommand } from '../../../../packages/server/src/cluster/outputs.js';
 import type { NodeList } from '../../../../packages/server/src/cluster/node-list.js';
 import type { PartitionsStatus } from '../../../../packages/server/src/cluster/status/partitions-status.js';
 import type { MemberNote } from '../../../../packages/server/src/drivers/disk/member-note.js';
@@ -122,8 +122,8 @@ export class SimNode {
   #restores = 0;
   /** True if an operator has removed this node from the group. Then it stays out. */
   isRemoved = false;
-  /** The unanswered orders to remove a node, each with the engine that has got it. */
-  readonly #removals = new Map<Order | SpaceOrder, object>();
+  /** The unanswered commands to remove a node, each with the engine that has got it. */
+  readonly #removals = new Map<Command | SpaceCommand, object>();
   /** The version of the app that this server runs. */
   version: Version = 1;
   #lastConfiguration: Configuration | undefined;
@@ -338,17 +338,17 @@ export class SimNode {
     this.#isLogHit = hit === 'log';
   }
 
-  order(order: Order | SpaceOrder): void {
+  command(command: Command | SpaceCommand): void {
     const engine = this.#engine;
     if (engine === undefined) return;
-    if (order.kind === 'remove') this.#removals.set(order, engine);
-    engine.order(order, ({ code }) => {
-      this.#removals.delete(order);
-      this.#parts.setting.world.trace(`${order.kind} ${order.name}: ${code}`);
+    if (command.kind === 'remove') this.#removals.set(command, engine);
+    engine.command(command, ({ code }) => {
+      this.#removals.delete(command);
+      this.#parts.setting.world.trace(`${command.kind} ${command.name}: ${code}`);
     });
   }
 
-  /** True while an order to remove a node waits here, as it may for the clocks. */
+  /** True while a command to remove a node waits here, as it may for the clocks. */
   get isRemoving(): boolean {
     return this.process.isAlive && [...this.#removals.values()].some((engine) => engine === this.#engine);
   }

@@ -1,5 +1,5 @@
 /**
- * The token with which an operator proves to a node that they may give orders. It is read from a
+ * The token with which an operator proves to a node that they may give commands. It is read from a
  * file, or computed from the cluster's secret.
  */
 import { OxbowError } from '@oxbow/sdk/internal';

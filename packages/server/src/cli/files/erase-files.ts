@@ -10,7 +10,7 @@ import { filesIn, FolderStore, keptIn } from '../../drivers/files/folder-store.j
 import type { ChunkStore } from '../../files/chunk-store.js';
 import type { NodeFlags } from '../asking/ask-node.js';
 import { complain } from '../program/terminal.js';
-import { orderFiles } from './files.js';
+import { sendFilesCommand } from './files.js';
 import { filesOf } from './sources.js';
 
 const EXIT_CAREFUL = 2;
@@ -25,7 +25,7 @@ export async function eraseFiles(
 ): Promise<void> {
   for (let attempt = 1; ; attempt++) {
     try {
-      await orderFiles(node, `${step}?name=${encodeURIComponent(space)}`);
+      await sendFilesCommand(node, `${step}?name=${encodeURIComponent(space)}`);
       return;
     } catch (error) {
       if (!(error instanceof OxbowError)) throw error;

@@ -1,4 +1,4 @@
-/** `oxbow files …`: orders about the bytes of files, for a running server. */
+/** `oxbow files …`: commands about the bytes of files, for a running server. */
 import { Command } from 'commander';
 import { OxbowError } from '@oxbow/sdk/internal';
 import type { Answer } from '../asking/answer.js';
@@ -18,20 +18,20 @@ export function filesCommand(): Command {
     .addCommand(part('sweep', 'Deletes the bytes that are left of the deleted files of a space.')
       .argument('<space>', 'its name')
       .action(async (space: string, flags: NodeFlags) => {
-        await orderFiles(flags, `sweep?name=${encodeURIComponent(space)}`);
+        await sendFilesCommand(flags, `sweep?name=${encodeURIComponent(space)}`);
         say(`'${space}' has no bytes of deleted files.`);
       }));
 }
 
 async function adopt(flags: NodeFlags & { readonly yes?: boolean }): Promise<void> {
-  if (flags.yes === true) return say(await orderFiles(flags, 'adopt'));
+  if (flags.yes === true) return say(await sendFilesCommand(flags, 'adopt'));
   throw new OxbowError(
     'config-invalid',
     'This cluster will delete the files in its S3 store that it does not know, and the cluster that owns the store ' +
       'now will only read. If you are sure, say --yes.');
 }
 
-export async function orderFiles(node: NodeFlags, path: string): Promise<string> {
+export async function sendFilesCommand(node: NodeFlags, path: string): Promise<string> {
   const { code, message } =
     await askNode<Answer>(node, { path: `/cluster/files/${path}`, method: 'POST', waitMs: Infinity });
   if (code !== 'done') throw new OxbowError(code, message);

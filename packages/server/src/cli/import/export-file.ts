@@ -18,7 +18,7 @@ import { sortable, type Extent, type Scratch, type ScratchList } from './scratch
 
 export interface SpaceInFile {
   readonly space: SpaceId;
-  /** See `ImportOrder`. */
+  /** See `ImportCommand`. */
   readonly id: string;
   readonly version: number | undefined;
   readonly statedVersion: number | undefined;

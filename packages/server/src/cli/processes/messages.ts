@@ -3,7 +3,7 @@
  * that it starts (process.ts).
  */
 import type { AddressInfo } from 'node:net';
-import type { Order } from '../../cluster/order.js';
+import type { Command } from '../../cluster/command.js';
 import type { EngineOptions } from '../../engine/postgres/operating/options.js';
 import type { Secrets } from '../../host/secrets.js';
 import type { ServerOptions } from '../../host/server-options.js';
@@ -50,8 +50,8 @@ export type ToProcess =
   | { readonly kind: 'begin'; readonly task: Task }
   /** Comes with the socket of a client. */
   | { readonly kind: 'client' }
-  /** Give these orders to the cluster in turn. Repeat each one until it is done. */
-  | { readonly kind: 'arrange'; readonly orders: readonly Order[] }
+  /** Give these commands to the cluster in turn. Repeat each one until it is done. */
+  | { readonly kind: 'arrange'; readonly orders: readonly Command[] }
   /** Tell the metrics of this process. */
   | { readonly kind: 'metrics' }
   /** The answer to `metrics-wanted`. */

@@ -6,7 +6,7 @@ import { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { inspect } from 'node:util';
 import { OxbowError } from '@oxbow/sdk/internal';
-import type { Order } from '../../cluster/order.js';
+import type { Command } from '../../cluster/command.js';
 import { watchdog } from '../../drivers/watchdog/watchdog.js';
 import { systemClock } from '../../drivers/process/host-clock.js';
 import { createLogger, logWritten, type Logger } from '../../drivers/process/log.js';
@@ -132,22 +132,22 @@ function shareQuotas(server: NodeServer): void {
 }
 
 /**
- * Gives orders to the cluster. Most are refused at first: a new process is not linked yet, or one
+ * Gives commands to the cluster. Most are refused at first: a new process is not linked yet, or one
  * that must leave still has partitions.
  */
 async function arrange(
-  server: NodeServer, orders: readonly Order[], logger: Logger,
+  server: NodeServer, commands: readonly Command[], logger: Logger,
 ): Promise<void> {
-  for (const order of orders) {
+  for (const command of commands) {
     for (;;) {
       // A process that is still starting would be removed like a dead node, with its last files.
-      while (order.kind === 'remove' && server.missesFilesOf(order.name)) await sleep(RETRY_MS);
-      const result = await new Promise<{ code: string }>((done) => server.order(order, done));
-      logger.log('debug', 'process-order', { order: order.kind, name: order.name, ...result });
+      while (command.kind === 'remove' && server.missesFilesOf(command.name)) await sleep(RETRY_MS);
+      const result = await new Promise<{ code: string }>((done) => server.command(command, done));
+      logger.log('debug', 'process-order', { order: command.kind, name: command.name, ...result });
       // A node that is unknown has left earlier.
       const isDone = result.code === 'done' || result.code === 'node-unknown';
-      if (isDone && order.kind === 'remove') {
-        tell({ kind: 'left', name: order.name, isEmpty: result.code === 'done' });
+      if (isDone && command.kind === 'remove') {
+        tell({ kind: 'left', name: command.name, isEmpty: result.code === 'done' });
       }
       if (isDone) break;
       await sleep(RETRY_MS);

@@ -22,7 +22,7 @@ import { fork, type ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { backoffMs, OxbowError } from '@oxbow/sdk/internal';
-import type { Order } from '../../cluster/order.js';
+import type { Command } from '../../cluster/command.js';
 import { memberNotes } from '../../drivers/disk/member-note.js';
 import { clearProcess, dataOfProcess, otherProcesses } from '../../drivers/disk/process-data.js';
 import { LISTEN_BACKLOG, listenError } from '../../admin/http.js';
@@ -318,12 +318,12 @@ export class ProcessTeam implements
     }
     const { count } = this.#options;
     const surplus = others.filter(({ number }) => number > count);
-    const order = (kind: Order['kind']) => ({ name }: Member): Order => ({ kind, name });
+    const command = (kind: Command['kind']) => ({ name }: Member): Command => ({ kind, name });
     first?.tell({
       kind: 'arrange',
       orders: [
-        ...others.filter(({ number }) => number <= count).map(order('add')),
-        ...surplus.map(order('drain')), ...surplus.map(order('remove')),
+        ...others.filter(({ number }) => number <= count).map(command('add')),
+        ...surplus.map(command('drain')), ...surplus.map(command('remove')),
       ],
     });
   }

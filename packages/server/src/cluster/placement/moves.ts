@@ -1,6 +1,6 @@
 /**
- * Tells operators how far the moves of partitions have come. It also tells them what an order would
- * move, before they give it. All numbers count partitions, which are slots, and not groups.
+ * Tells operators how far the moves of partitions have come. It also tells them what a command
+ * would move, before they give it. All numbers count partitions, which are slots, and not groups.
  */
 import type { GroupReport } from './group-report.js';
 import { slotCount, type MapNode } from './partition-map.js';

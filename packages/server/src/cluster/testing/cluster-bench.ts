@@ -11,7 +11,7 @@ import { decodeClusterMessage, encodeClusterMessage, type ClusterMessage } from 
 import { ClusterMachine } from '../machine.js';
 import { parseNodeList } from '../node-list.js';
 import { makeMemberId } from '../node-name.js';
-import type { Belonging, ClusterOutputs, Disk, Order } from '../outputs.js';
+import type { Belonging, ClusterOutputs, Disk, Command } from '../outputs.js';
 
 interface Node {
   readonly name: string;
@@ -35,7 +35,7 @@ export class ClusterBench {
   readonly #configurations = new Map<string, Configuration>();
   #stopAt: string | undefined;
   #caughtUp = new Set<string>();
-  #orders = 0;
+  #commands = 0;
 
   /** Runs one command of a transcript, without its `> `. */
   command(text: string): void {
@@ -57,7 +57,7 @@ export class ClusterBench {
       leads: () => this.#lead(name),
       fill: () => this.#caughtUp.add(name),
       advice: () => this.#advice(name),
-      order: () => this.#order(rest),
+      command: () => this.#command(rest),
       // The next command stops right after a line with this text.
       until: () => (this.#stopAt = rest.join(' ')),
     };
@@ -211,9 +211,9 @@ export class ClusterBench {
     this.#say(advice === undefined ? `${name}  has nothing to say` : `${name}  ${advice.code}: ${advice.message}`);
   }
 
-  #order([at = '', kind = '', name = '']: string[]): void {
-    // reason: transcripts contain only valid orders.
-    this.#node(at).machine?.order({ kind, name } as Order, ++this.#orders);
+  #command([at = '', kind = '', name = '']: string[]): void {
+    // reason: transcripts contain only valid commands.
+    this.#node(at).machine?.command({ kind, name } as Command, ++this.#commands);
   }
 
   #change(leader: Node, next: Membership): void {

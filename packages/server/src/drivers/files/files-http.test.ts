@@ -15,7 +15,7 @@ import { spaceOf, TestServer } from '../../group/testing/test-server.js';
 import { NodeFiles, ticketsOf } from '../../host/node-files.js';
 import type { NodeQuestions } from '../../host/questions/node-questions.js';
 import type { Answered, Question } from '../../host/questions/question-kinds.js';
-import type { FileAnswer } from '../../space/file-orders.js';
+import type { FileAnswer } from '../../space/file-requests.js';
 import { systemClock } from '../process/host-clock.js';
 import { cutFile, FileClient, refusalOf, type Wanted } from '../testing/file-client.js';
 import { FilesHttp, type FilesHttpOptions } from './files-http.js';

@@ -1,7 +1,7 @@
 import { execute, Tables, type ReplicaId } from '@oxbow/sdk/internal';
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { NodeLabels } from '../../cluster/node-labels.js';
-import type { Order, OrderResult } from '../../cluster/outputs.js';
+import type { Command, CommandResult } from '../../cluster/outputs.js';
 import { mapApp, MapRows } from '../../cluster/placement/map-app.js';
 import { foundPartitions } from '../../cluster/placement/partition-map.js';
 import { planTable } from '../../cluster/placement/plan.js';
@@ -94,9 +94,9 @@ class World {
   }
 
   /** Undefined: the members of group 0 have to decide. */
-  order(order: Order): OrderResult | undefined {
-    let result: OrderResult | undefined;
-    const isTaken = this.placing.order(order, (answer) => (result = answer));
+  command(command: Command): CommandResult | undefined {
+    let result: CommandResult | undefined;
+    const isTaken = this.placing.command(command, (answer) => (result = answer));
     this.pass(1_000);
     expect(isTaken).toBe(result !== undefined);
     return result;
@@ -131,13 +131,13 @@ test('a new member gets its share, but only while this node leads group 0', () =
 
 test('a drained node is emptied, can then be removed, and can get its share again before that', () => {
   world.add('d');
-  expect(world.order({ kind: 'remove', name: 'b' })).toMatchObject({ code: 'node-not-empty' });
-  expect(world.order({ kind: 'drain', name: 'b' })).toMatchObject({ code: 'done' });
+  expect(world.command({ kind: 'remove', name: 'b' })).toMatchObject({ code: 'node-not-empty' });
+  expect(world.command({ kind: 'drain', name: 'b' })).toMatchObject({ code: 'done' });
   world.pass(20_000);
   expect(world.wished).toEqual({ a: 16, c: 16, d: 16 });
   expect(world.placing.status()?.nodes.find(({ name }) => name === 'b')).toMatchObject({ copies: 0, isDrained: true });
-  expect(world.order({ kind: 'remove', name: 'b' })).toBeUndefined();
-  expect(world.order({ kind: 'add', name: 'b' })).toMatchObject({ code: 'done' });
+  expect(world.command({ kind: 'remove', name: 'b' })).toBeUndefined();
+  expect(world.command({ kind: 'add', name: 'b' })).toMatchObject({ code: 'done' });
   world.pass(20_000);
   expect(world.wished).toEqual({ a: 12, b: 12, c: 12, d: 12 });
 });
@@ -147,7 +147,7 @@ test('the partitions of a lost node go to others when it is removed, but not bef
   world.up.delete('c');
   world.pass(100_000);
   expect(world.wished).toMatchObject({ c: 12 });
-  expect(world.order({ kind: 'remove', name: 'c' })).toBeUndefined();
+  expect(world.command({ kind: 'remove', name: 'c' })).toBeUndefined();
   world.members.splice(world.members.indexOf('c'), 1);
   world.pass(20_000);
   expect(world.wished).toEqual({ a: 16, b: 16, d: 16 });
@@ -155,7 +155,7 @@ test('the partitions of a lost node go to others when it is removed, but not bef
 
 test('a lost node is not removed if partitions would never have a majority again', () => {
   for (const name of ['b', 'c']) world.up.delete(name);
-  expect(world.order({ kind: 'remove', name: 'c' })).toMatchObject({ code: 'quorum-at-risk' });
+  expect(world.command({ kind: 'remove', name: 'c' })).toMatchObject({ code: 'quorum-at-risk' });
 });
 
 describe('while a drain shrinks the groups, a node that is down', () => {
@@ -166,34 +166,34 @@ describe('while a drain shrinks the groups, a node that is down', () => {
   test.each([['planned', false], ['begun', true]])('is removed only by force once the moves are %s', (_, haveBegun) => {
     // Groups that are not settled get no new wish.
     if (haveBegun) world.voters.clear();
-    world.order({ kind: 'drain', name: 'c' });
+    world.command({ kind: 'drain', name: 'c' });
     for (const { group } of world.rows.map?.rows ?? []) world.voters.set(group, ['a', 'b', 'c']);
     expect(world.wished).toEqual(haveBegun ? { a: 16, b: 16 } : { a: 16, b: 16, c: 16 });
     world.up.delete('a');
     const refusal = { code: 'quorum-at-risk', message: expect.stringContaining('`oxbow cluster remove a --force`') as string };
-    expect(world.order({ kind: 'remove', name: 'a' })).toEqual(refusal);
+    expect(world.command({ kind: 'remove', name: 'a' })).toEqual(refusal);
     expect(world.placing.preview({ kind: 'remove', name: 'a' })).toEqual(refusal);
     expect(world.placing.preview({ kind: 'remove', name: 'a', isForced: true })).toMatchObject({ code: 'done' });
-    expect(world.order({ kind: 'remove', name: 'a', isForced: true })).toBeUndefined();
+    expect(world.command({ kind: 'remove', name: 'a', isForced: true })).toBeUndefined();
   });
 
   test('is not removed if it may be one of the last two voters', () => {
-    for (const name of ['b', 'c']) world.order({ kind: 'drain', name });
+    for (const name of ['b', 'c']) world.command({ kind: 'drain', name });
     world.up.delete('b');
-    expect(world.order({ kind: 'remove', name: 'b' })).toMatchObject({ code: 'quorum-at-risk' });
+    expect(world.command({ kind: 'remove', name: 'b' })).toMatchObject({ code: 'quorum-at-risk' });
   });
 
   test('is removed if it is the drained one', () => {
-    world.order({ kind: 'drain', name: 'c' });
+    world.command({ kind: 'drain', name: 'c' });
     world.up.delete('c');
-    expect(world.order({ kind: 'remove', name: 'c' })).toBeUndefined();
+    expect(world.command({ kind: 'remove', name: 'c' })).toBeUndefined();
   });
 });
 
 test('force removes neither a node that runs nor one that the present voters need', () => {
-  expect(world.order({ kind: 'remove', name: 'c', isForced: true })).toMatchObject({ code: 'node-not-empty' });
+  expect(world.command({ kind: 'remove', name: 'c', isForced: true })).toMatchObject({ code: 'node-not-empty' });
   for (const name of ['b', 'c']) world.up.delete(name);
-  expect(world.order({ kind: 'remove', name: 'c', isForced: true })).toMatchObject({ code: 'quorum-at-risk' });
+  expect(world.command({ kind: 'remove', name: 'c', isForced: true })).toMatchObject({ code: 'quorum-at-risk' });
 });
 
 test('a node is not removed while a partition that may need it has no leader', () => {
@@ -201,14 +201,14 @@ test('a node is not removed while a partition that may need it has no leader', (
   const last = world.rows.map?.rows.find(({ wish }) => wish.includes('b'));
   const { group = 0, wish = [] } = last ?? {};
   world.voters.set(group, wish);
-  expect(world.order({ kind: 'drain', name: 'b' })).toMatchObject({ code: 'done' });
+  expect(world.command({ kind: 'drain', name: 'b' })).toMatchObject({ code: 'done' });
   world.pass(20_000);
   expect(world.wished).toEqual({ a: 16, c: 16, d: 16 });
   world.leaderless.add(group);
   world.pass(1_000);
-  expect(world.order({ kind: 'remove', name: 'b' })).toMatchObject({ code: 'node-not-empty' });
+  expect(world.command({ kind: 'remove', name: 'b' })).toMatchObject({ code: 'node-not-empty' });
   world.restart();
-  expect(world.order({ kind: 'remove', name: 'b' })).toMatchObject({ code: 'no-leader' });
+  expect(world.command({ kind: 'remove', name: 'b' })).toMatchObject({ code: 'no-leader' });
 });
 
 test('the map counts how often a node joins a group, also for a leader that plans with an old map', () => {
@@ -225,11 +225,11 @@ test('the map counts how often a node joins a group, also for a leader that plan
 
 test('the last node that can hold partitions is not drained', () => {
   for (const [name, copies] of [['a', 'two copies'], ['b', 'a single copy']] as const) {
-    expect(world.order({ kind: 'drain', name }))
+    expect(world.command({ kind: 'drain', name }))
       .toMatchObject({ code: 'done', message: expect.stringContaining(`Each partition will have ${copies}`) as string });
   }
-  expect(world.order({ kind: 'drain', name: 'c' })).toMatchObject({ code: 'quorum-at-risk' });
-  expect(world.order({ kind: 'drain', name: 'x' })).toMatchObject({ code: 'node-unknown' });
+  expect(world.command({ kind: 'drain', name: 'c' })).toMatchObject({ code: 'quorum-at-risk' });
+  expect(world.command({ kind: 'drain', name: 'x' })).toMatchObject({ code: 'node-unknown' });
 });
 
 test('a preview says what would move, and changes nothing', () => {

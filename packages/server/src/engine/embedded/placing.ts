@@ -1,10 +1,10 @@
 /**
  * Moves, splits and merges groups. For each group, the map says which nodes should have it: the
  * *wish*. The leader of group 0 takes a few steps at a time (cluster/placement/placer.ts).
- * It also carries out the orders of operators about partitions. Every node can say how far the
- * moves have come, and what an order would move.
+ * It also carries out the commands of operators about partitions. Every node can say how far the
+ * moves have come, and what a command would move.
  */
-import type { Order, OrderResult } from '../../cluster/outputs.js';
+import type { Command, CommandResult } from '../../cluster/outputs.js';
 import type { HostClock } from '../../drivers/process/host-clock.js';
 import { sizeText } from '../../drivers/process/disk-room.js';
 import type { MapChange } from '../../group/spaces/map-writer.js';
@@ -41,7 +41,7 @@ export interface PlacingParts {
   readonly partitionBytes: () => number | undefined;
 }
 
-type Removal = Order & { readonly kind: 'remove' };
+type Removal = Command & { readonly kind: 'remove' };
 
 const TICK_MS = 500;
 /**
@@ -54,7 +54,7 @@ const LOST_MS = 5_000;
  * less, its share of new copies waits for it.
  */
 const AWAY_MS = 30_000;
-const ORDER_MS = 10_000;
+const COMMAND_MS = 10_000;
 
 export class Placing {
   readonly #parts: PlacingParts;
@@ -99,14 +99,14 @@ export class Placing {
     return movesStatus(placement, this.#shown.placer.plan(placement));
   }
 
-  /** Carries out an order on the leader of group 0. See `Arrange`. */
-  order(order: Order, done: (result: OrderResult) => void): boolean {
-    const { kind, name } = order;
+  /** Carries out a command on the leader of group 0. See `Arrange`. */
+  command(command: Command, done: (result: CommandResult) => void): boolean {
+    const { kind, name } = command;
     const view = this.#viewOfMembers();
     const node = view?.nodes.find((one) => one.name === name);
     if (view === undefined || kind === 'transfer' || kind === 'regroup') return false;
     if (kind === 'remove') {
-      const refusal = this.#refusedRemoval(order, view);
+      const refusal = this.#refusedRemoval(command, view);
       if (refusal !== undefined) done(refusal);
       return refusal !== undefined;
     }
@@ -121,22 +121,22 @@ export class Placing {
     return true;
   }
 
-  /** Says what the order would move. It changes nothing. */
-  preview(order: Order): OrderResult {
-    const { kind, name } = order;
+  /** Says what the command would move. It changes nothing. */
+  preview(command: Command): CommandResult {
+    const { kind, name } = command;
     const view = this.#viewOfMembers();
     const isOfNode = kind !== 'transfer' && kind !== 'regroup';
     if (view === undefined || !isOfNode) return { code: 'done', message: NOTHING_MOVES };
     const change = changeFor(kind, name, view);
     if ('code' in change) return change;
-    const refusal = kind === 'remove' ? this.#refusedRemoval(order, view) : undefined;
+    const refusal = kind === 'remove' ? this.#refusedRemoval(command, view) : undefined;
     if (refusal !== undefined) return refusal;
     const preview = previewOf(this.#placement(view), change);
     return { code: 'done', message: previewText(change, preview, this.#parts.partitionBytes()) };
   }
 
   /** Undefined: the members of group 0 decide whether the node can be removed. */
-  #refusedRemoval({ name, isForced }: Removal, view: PlacingView): OrderResult | undefined {
+  #refusedRemoval({ name, isForced }: Removal, view: PlacingView): CommandResult | undefined {
     const refusal = refusedRemoval(name, view);
     if (refusal !== undefined || (isForced === true && !view.ready.has(name))) return refusal;
     return refusedForMoves(name, view, this.#placer.plan(this.#placement(view)));
@@ -187,7 +187,7 @@ export class Placing {
     this.#parts.write(change);
   }
 
-  #change(node: MapNode, message: string, done: (result: OrderResult) => void): void {
+  #change(node: MapNode, message: string, done: (result: CommandResult) => void): void {
     const change: NodeChange = { name: node.name, node };
     const isChanged = (): boolean => this.#parts.view()?.nodes
       .find(({ name }) => name === node.name)?.isDrained === node.isDrained;
@@ -196,11 +196,11 @@ export class Placing {
 
   /** Writes an operator's change, and answers when it is in the map. */
   carryOut(
-    change: MapChange, isInMap: () => boolean, result: OrderResult,
-    done: (result: OrderResult) => void,
+    change: MapChange, isInMap: () => boolean, result: CommandResult,
+    done: (result: CommandResult) => void,
   ): void {
     const { clock, monotonicMs, write } = this.#parts;
-    const untilMs = monotonicMs() + ORDER_MS;
+    const untilMs = monotonicMs() + COMMAND_MS;
     write(change);
     const look = (): void => {
       if (isInMap()) done(result);
@@ -223,7 +223,7 @@ const holdersOf = ({ wish }: PartitionRow, report: GroupReport | undefined): Rea
  * The map says which nodes should have a partition, and only its leader says which nodes do. While
  * a partition moves away from the node, the node may still have the only copy.
  */
-function refusedRemoval(name: string, view: PlacingView): OrderResult | undefined {
+function refusedRemoval(name: string, view: PlacingView): CommandResult | undefined {
   const held = heldBy(name, view);
   const unknown = slotCount(view.rows.filter(({ group }) => !view.reports.has(group)));
   if (held === 0 && unknown === 0) return undefined;
@@ -250,7 +250,7 @@ function refusedRemoval(name: string, view: PlacingView): OrderResult | undefine
  */
 function refusedForMoves(
   name: string, view: PlacingView, plan: readonly PlannedGroup[],
-): OrderResult | undefined {
+): CommandResult | undefined {
   const planned = tableOf(plan);
   const stuck = view.rows.filter((row) => {
     const voters = votersOf(row, view);
@@ -279,16 +279,16 @@ function isNeededBy(voters: readonly string[], name: string, { ready }: PlacingV
   return voters.includes(name) && up.length <= voters.length / 2;
 }
 
-function refusedDrain(name: string, { nodes }: PlacingView): OrderResult | undefined {
+function refusedDrain(name: string, { nodes }: PlacingView): CommandResult | undefined {
   if (nodes.some((node) => node.name !== name && !node.isDrained)) return undefined;
   const message = `No other node can take the partitions of '${name}'. Add a node first.`;
   return { code: 'quorum-at-risk', message };
 }
 
-/** How the order changes the nodes in the map, or why it would be refused. */
+/** How the command changes the nodes in the map, or why it would be refused. */
 function changeFor(
   kind: 'add' | 'drain' | 'remove', name: string, view: PlacingView,
-): NodeChange | OrderResult {
+): NodeChange | CommandResult {
   const { nodes, members, labelsOf } = view;
   const node = nodes.find((one) => one.name === name);
   if (kind === 'add') {
@@ -332,15 +332,15 @@ const countOf = (partitions: number): string =>
 
 const NOTHING_MOVES = 'No partition would move.';
 
-const unknownNode = (name: string): OrderResult =>
+const unknownNode = (name: string): CommandResult =>
   ({ code: 'node-unknown', message: `No member is called '${name}'.` });
 
-const unlinked = (name: string): OrderResult => ({
+const unlinked = (name: string): CommandResult => ({
   code: 'node-unreachable',
   message: `There is no link with '${name}'. Start it with the cluster's list and secret, and with --partitions.`,
 });
 
-const unanswered: OrderResult = {
+const unanswered: CommandResult = {
   code: 'no-leader',
   message: 'The map did not change in time. It is not known whether it will: look at `oxbow cluster status`.',
 };

@@ -4,7 +4,7 @@
  */
 import type { NodeLinks } from '../../cluster/node-links.js';
 import { OpenQuestions } from '../../cluster/open-questions.js';
-import type { OrderResult, SpaceOrder } from '../../cluster/order.js';
+import type { CommandResult, SpaceCommand } from '../../cluster/command.js';
 import { nodeLinkLimits } from '../../drivers/node-links/limits.js';
 import type { HostClock } from '../../drivers/process/host-clock.js';
 import {
@@ -17,26 +17,26 @@ export interface PeersParts {
   readonly heardOf: (message: TransactionMessage) => void;
   /** Another node has changed who owns what. */
   readonly ownersChanged: () => void;
-  readonly erase: (order: SpaceOrder, done: (result: OrderResult) => void) => void;
+  readonly erase: (command: SpaceCommand, done: (result: CommandResult) => void) => void;
 }
 
-export const KIND = { said: 1, ownersChanged: 2, order: 3, result: 4 } as const;
+export const KIND = { said: 1, ownersChanged: 2, command: 3, result: 4 } as const;
 /** Leaves room for the head of a relayed frame. */
 const TEXT_BYTES_MAX = nodeLinkLimits.frameBytesMax - 1_024;
-const ORDER_MS = 20_000;
+const COMMAND_MS = 20_000;
 
-const unanswered = (node: string): OrderResult => ({
+const unanswered = (node: string): CommandResult => ({
   code: 'not-leader',
   message: `The node '${node}' owns the space, and does not answer. The command may have taken effect: look, and run it again.`,
 });
 
 export class Peers {
   readonly #parts: PeersParts;
-  readonly #orders: OpenQuestions<OrderResult>;
+  readonly #commands: OpenQuestions<CommandResult>;
 
   constructor(parts: PeersParts) {
     this.#parts = parts;
-    this.#orders = new OpenQuestions(parts.clock);
+    this.#commands = new OpenQuestions(parts.clock);
   }
 
   /** Returns false if the message is too large for any frame. */
@@ -51,10 +51,10 @@ export class Peers {
     this.#parts.links.send(node, 'control', Uint8Array.of(KIND.ownersChanged));
   }
 
-  passOn(node: string, order: SpaceOrder, done: (result: OrderResult) => void): void {
-    const number = this.#orders.ask(done, { ms: ORDER_MS, answer: unanswered(node) });
-    const isSent = this.#send(node, KIND.order, [number, order]);
-    if (!isSent) this.#orders.answer(number, unanswered(node));
+  passOn(node: string, command: SpaceCommand, done: (result: CommandResult) => void): void {
+    const number = this.#commands.ask(done, { ms: COMMAND_MS, answer: unanswered(node) });
+    const isSent = this.#send(node, KIND.command, [number, command]);
+    if (!isSent) this.#commands.answer(number, unanswered(node));
   }
 
   #send(node: string, kind: number, value: unknown): boolean {
@@ -73,19 +73,19 @@ export class Peers {
       }
       case KIND.ownersChanged:
         return ownersChanged();
-      case KIND.order: {
+      case KIND.command: {
         // reason: the sender has proven that it is a node of this database.
-        const [number, order] = JSON.parse(text) as [number, SpaceOrder];
-        return erase(order, (result) => void this.#send(node, KIND.result, [number, result]));
+        const [number, command] = JSON.parse(text) as [number, SpaceCommand];
+        return erase(command, (result) => void this.#send(node, KIND.result, [number, result]));
       }
       case KIND.result:
         // reason: as above.
-        return this.#orders.answer(...JSON.parse(text) as [number, OrderResult]);
+        return this.#commands.answer(...JSON.parse(text) as [number, CommandResult]);
       default:
     }
   }
 
   stop(): void {
-    this.#orders.answerAll({ code: 'server-stopping', message: 'This node stops. Ask another one.' });
+    this.#commands.answerAll({ code: 'server-stopping', message: 'This node stops. Ask another one.' });
   }
 }

@@ -3,7 +3,7 @@
  * rows, long before it has the files. Without this check, an operator who replaces one node after
  * the other would remove the last copies.
  */
-import type { OrderResult } from '../../cluster/order.js';
+import type { CommandResult } from '../../cluster/command.js';
 import type { CopiesStatus } from './message.js';
 
 export interface NodeCopies {
@@ -13,7 +13,7 @@ export interface NodeCopies {
 }
 
 export interface Refusal {
-  readonly result: OrderResult;
+  readonly result: CommandResult;
   /** True if waiting may be enough. */
   readonly mayPass: boolean;
 }

@@ -47,11 +47,11 @@ class Cluster {
       clock: { now: () => this.#now, after: (delayMs, task) => this.#after(delayMs, task) },
       sha256: (bytes) => createHash('sha256').update(bytes).digest('hex'),
       log: (_, event, { file }) => void (event === 'file-fetched' && this.fetched.push(file)),
-      ask: (_, order, done) => void this.#after(1, () => {
+      ask: (_, request, done) => void this.#after(1, () => {
         const files = [...this.rows.values()];
-        if (order.kind === 'set') this.commit({ ...order, user: null, ...(order.state === 'coming' && { isLost: true }) });
-        if (order.kind !== 'unused') return done({ files: 'after' in order && order.after ? [] : files });
-        done({ files: [], places: order.places.filter((place) => !files.some((row) => row.place === place)) });
+        if (request.kind === 'set') this.commit({ ...request, user: null, ...(request.state === 'coming' && { isLost: true }) });
+        if (request.kind !== 'unused') return done({ files: 'after' in request && request.after ? [] : files });
+        done({ files: [], places: request.places.filter((place) => !files.some((row) => row.place === place)) });
       }),
       engine: {
         nodes: NAMES, hasPartitions: false,

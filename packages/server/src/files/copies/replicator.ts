@@ -13,7 +13,7 @@ import {
   FILE_TABLE, fileKey, fileOfRow, type OxbowError, type Piece, type SpaceId,
 } from '@oxbow/sdk/internal';
 import { allDone } from '../../clients/all-done.js';
-import type { OrderResult } from '../../cluster/order.js';
+import type { CommandResult } from '../../cluster/command.js';
 import type { SpaceEntries } from '../../space/store/state-store.js';
 import { folderKey, type Done, type Found } from '../chunk-store.js';
 import type { FileCopies, PlacedFile } from '../file-copies.js';
@@ -247,7 +247,7 @@ export class FileReplicator implements FileCopies, ReplicatorEvents {
   }
 
   mayRemove(
-    node: string, isUp: boolean, done: (refusal: OrderResult | undefined) => void, ticks = 0,
+    node: string, isUp: boolean, done: (refusal: CommandResult | undefined) => void, ticks = 0,
   ): void {
     const { clock, limits } = this.#around;
     const isRunning = isUp || this.isLinked(node);

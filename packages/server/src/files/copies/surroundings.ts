@@ -1,6 +1,6 @@
 /** What the copies of files need of their node and its engine, and what the engine tells them. */
 import type { Row, SpaceId } from '@oxbow/sdk/internal';
-import type { OrderResult } from '../../cluster/order.js';
+import type { CommandResult } from '../../cluster/command.js';
 import type { TableAsk } from '../../space/store/state-store.js';
 import type { FileParts } from '../file-parts.js';
 
@@ -38,7 +38,7 @@ export interface ReplicatorEvents {
    * Refuses if files would have too few copies without the node. `isUp`: the node is known to run,
    * even if its link for files is not up.
    */
-  mayRemove(node: string, isUp: boolean, done: (refusal: OrderResult | undefined) => void): void;
+  mayRemove(node: string, isUp: boolean, done: (refusal: CommandResult | undefined) => void): void;
 }
 
 export interface CopyLimits {

@@ -432,7 +432,7 @@ export class Pipeline {
     if (flight === undefined) return undefined;
     this.#bytesInFlight -= flight.bytes;
     this.#entries -= flight.entries;
-    // An order to delete data may overtake earlier commits, so it is not counted.
+    // A control entry that deletes data may overtake earlier commits, so it is not counted.
     if (flight.batches[0]?.erasure === undefined) this.#chosenOfAdded += flight.entries;
     this.#addChars(-flight.chars);
     return flight;

@@ -14,7 +14,7 @@ import { isBehind, migrate } from '../../space/running/migrate.js';
 import { uptimeMs } from '../parts/config.js';
 import type { TaskSteps, TaskTools } from './file-tasks.js';
 
-export interface RewindOrder {
+export interface RewindCommand {
   readonly atUs: number;
   /** True: only count what would change. */
   readonly isTrial: boolean;
@@ -31,7 +31,7 @@ export const REWIND_MS = 120_000;
 /** These tables stay, or finished jobs would run again, and former holders get their locks back. */
 const COORDINATION = /^oxbow[A-Z]/;
 
-export const rewindSteps = ({ atUs, isTrial }: RewindOrder): TaskSteps<RewindAnswer> =>
+export const rewindSteps = ({ atUs, isTrial }: RewindCommand): TaskSteps<RewindAnswer> =>
   function* (actor, tools) {
     try {
       if (isMap(actor.space, tools.config)) throw new OxbowError('bad-space', `The cluster keeps its own data in '${actor.space}'.`);

@@ -17,7 +17,7 @@ test('64 nodes in three zones share the partitions, and go on without the leader
   writer.write(50);
   expect(writer.finish(5_000)).toEqual([]);
   // A change of the members shows that all nodes take a list of this length.
-  expect(cluster.order({ kind: 'remove', name: leader })).toBe('done');
+  expect(cluster.command({ kind: 'remove', name: leader })).toBe('done');
   cluster.pass(100);
   expect(cluster.clusterStatusOf('n73')?.nodes.filter(({ role }) => role !== 'missing')).toHaveLength(63);
   expect(cluster.logged.filter((line) => /bad-message|unsound/.test(line))).toEqual([]);

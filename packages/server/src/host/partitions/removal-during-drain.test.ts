@@ -24,18 +24,18 @@ function stoppedSpaces(cluster: DividingCluster): readonly string[] {
 
 test('a node that a drain leaves as one of two copies is not removed, and the drain ends when it is back', () => {
   const cluster = drainingCluster();
-  expect(cluster.order({ kind: 'remove', name: 'a' })).toBe('quorum-at-risk');
+  expect(cluster.command({ kind: 'remove', name: 'a' })).toBe('quorum-at-risk');
   cluster.start('a');
   cluster.pass(10_000);
-  expect(cluster.order({ kind: 'remove', name: 'c' })).toBe('done');
+  expect(cluster.command({ kind: 'remove', name: 'c' })).toBe('done');
   expect(stoppedSpaces(cluster)).toEqual([]);
 });
 
 test('such a node is removed by force, also through a node that does not lead, and all partitions go on', () => {
   const cluster = drainingCluster();
   const [, follower = ''] = cluster.upNodes;
-  expect(cluster.orderAt(follower, { kind: 'remove', name: 'a' })).toBe('quorum-at-risk');
-  expect(cluster.orderAt(follower, { kind: 'remove', name: 'a', isForced: true })).toBe('done');
+  expect(cluster.commandAt(follower, { kind: 'remove', name: 'a' })).toBe('quorum-at-risk');
+  expect(cluster.commandAt(follower, { kind: 'remove', name: 'a', isForced: true })).toBe('done');
   cluster.pass(10_000);
   expect(cluster.statusOf('b')?.moves).toMatchObject({ isAtRest: true });
   expect(stoppedSpaces(cluster)).toEqual([]);

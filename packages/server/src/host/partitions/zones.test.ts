@@ -53,7 +53,7 @@ test('the preferred zone leads, others lead while it is gone, and it leads again
   expect(leadersAt(cluster, 'a1')).toEqual(['c1', 'c2']);
   expect(cluster.upNodes[0]).toMatch(/^c/);
   expect(findingsAt(cluster, 'a1')).not.toContain('preferred-zone-away');
-  expect(cluster.order({ kind: 'transfer', name: 'a1' })).toBe('config-invalid');
+  expect(cluster.command({ kind: 'transfer', name: 'a1' })).toBe('config-invalid');
 
   for (const name of ['c1', 'c2']) cluster.kill(name);
   expect(stoppedAt(cluster, 'a1')).toEqual([]);

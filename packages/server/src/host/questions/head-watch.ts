@@ -25,7 +25,7 @@ export interface HeadWatchParts {
   readonly clock: Pick<HostClock, 'after'>;
 }
 
-export interface WatchOrder extends Search {
+export interface WatchRequest extends Search {
   /** No other watch in the cluster has this name. */
   readonly name: string;
   /** See `HeadsNews.asks`. */
@@ -60,7 +60,7 @@ const PAGE_MIN = 256;
 
 export class HeadWatch {
   readonly #parts: HeadWatchParts;
-  readonly #order: WatchOrder;
+  readonly #request: WatchRequest;
   readonly #groups = new Map<number, Polled>();
   /** The heads that the client has not got yet. */
   #untold = new Map<SpaceId, number>();
@@ -73,9 +73,9 @@ export class HeadWatch {
   #isOver = false;
   #cancelTimer = (): void => undefined;
 
-  constructor(parts: HeadWatchParts, order: WatchOrder) {
+  constructor(parts: HeadWatchParts, request: WatchRequest) {
     this.#parts = parts;
-    this.#order = order;
+    this.#request = request;
   }
 
   // The client.
@@ -101,8 +101,8 @@ export class HeadWatch {
     this.#isOver = true;
     this.#cancelTimer();
     for (const { cancelPause } of this.#groups.values()) cancelPause?.();
-    this.#order.ended();
-    if (code !== undefined) this.#order.send({ code });
+    this.#request.ended();
+    if (code !== undefined) this.#request.send({ code });
   }
 
   #after(delayMs: number, task: () => void): void {
@@ -134,9 +134,9 @@ export class HeadWatch {
     this.#isListTold ||= isAll && this.#listed.isCovered;
     this.#isAsked = false;
     this.#after(HEADS_SILENT_MS, () => this.end('link-stalled'));
-    this.#order.send({
+    this.#request.send({
       turn: this.#turn++, history: this.#history, heads: all, isListed: this.#isListTold,
-      asks: this.#order.asks, mark,
+      asks: this.#request.asks, mark,
     });
   }
 
@@ -174,7 +174,7 @@ export class HeadWatch {
   }
 
   #poll(group: number, polled: Polled, leader: string): void {
-    const { name: watch, ranges } = this.#order;
+    const { name: watch, ranges } = this.#request;
     const { cursor, markedIn } = polled;
     const isOpen = this.#mark?.ring.isCovered === false && this.#mark.code === undefined;
     const mark = isOpen && (markedIn === undefined || markedIn !== cursor?.journal)
@@ -188,7 +188,7 @@ export class HeadWatch {
       if (found === undefined) return this.#pause(polled, RETRY_MS);
       poll.isAnswered = true;
       const names = [...found.heads.map(([space]) => space), ...found.held ?? []];
-      this.#parts.spaces.keepReadable(this.#order.claims, names, (readable) => {
+      this.#parts.spaces.keepReadable(this.#request.claims, names, (readable) => {
         if (this.#isOver) return;
         if (readable === undefined) return this.#pause(polled, RETRY_MS);
         polled.poll = undefined;

@@ -6,7 +6,7 @@ import type { Claims, ClientWatches } from '../../clients/outputs.js';
 import { Shares } from '../../clients/shares.js';
 import type { HostClock } from '../../drivers/process/host-clock.js';
 import { HeadWatch, type HeadWatchParts } from './head-watch.js';
-import { ListWatch, type ListOrder } from './list-watch.js';
+import { ListWatch, type ListRequest } from './list-watch.js';
 
 export interface HeadWatchesParts extends HeadWatchParts {
   readonly clock: Pick<HostClock, 'after' | 'soon'>;
@@ -101,19 +101,19 @@ export class HeadWatches {
     };
   }
 
-  #beginList(parts: HeadWatchParts, order: Omit<ListOrder, 'resized'>): ListWatch {
-    const { user } = order.claims;
+  #beginList(parts: HeadWatchParts, request: Omit<ListRequest, 'resized'>): ListWatch {
+    const { user } = request.claims;
     const turn = { user, isServed: false };
     const cancelTurn = parts.clock.after(TURN_MS, () => { turn.isServed = true; });
     const list: ListWatch = new ListWatch(parts, {
-      ...order,
+      ...request,
       resized: (by) => {
         this.#names += by;
         addTo(this.#namesOf, user, by);
         if (by > 0) this.#makeRoomForNames(list, user);
       },
       ended: () => {
-        order.ended();
+        request.ended();
         this.#lists.delete(list);
         this.#listShares.delete(user, list);
         cancelTurn();

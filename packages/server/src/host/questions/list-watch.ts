@@ -12,9 +12,9 @@ import {
 import { mayGiveRead, rightTo } from '../../clients/rights.js';
 import { takeFrom, type ListAsk, type ListFound } from '../../group/heads/listed-heads.js';
 import { includesRead } from '../../space/running/right.js';
-import type { HeadWatchParts, WatchOrder } from './head-watch.js';
+import type { HeadWatchParts, WatchRequest } from './head-watch.js';
 
-export interface ListOrder extends Pick<WatchOrder, 'name' | 'claims' | 'send' | 'ended'> {
+export interface ListRequest extends Pick<WatchRequest, 'name' | 'claims' | 'send' | 'ended'> {
   /** Called when the number of names has changed. It may end the watch. */
   readonly resized: (by: number) => void;
 }
@@ -47,7 +47,7 @@ const HEADS_TOLD_MAX = 256;
 
 export class ListWatch {
   readonly #parts: HeadWatchParts;
-  readonly #order: ListOrder;
+  readonly #request: ListRequest;
   readonly #names = new Map<SpaceId, Watched>();
   /** The names that no leader watches now. */
   readonly #unplaced = new Set<SpaceId>();
@@ -67,9 +67,9 @@ export class ListWatch {
   #cancelRetry: (() => void) | undefined;
   #cancelTimer = (): void => undefined;
 
-  constructor(parts: HeadWatchParts, order: ListOrder) {
+  constructor(parts: HeadWatchParts, request: ListRequest) {
     this.#parts = parts;
-    this.#order = order;
+    this.#request = request;
   }
 
   get size(): number {
@@ -98,9 +98,9 @@ export class ListWatch {
     this.#cancelTimer();
     this.#cancelRetry?.();
     for (const part of this.#groups.values()) this.#leave(part);
-    this.#order.ended();
-    this.#order.resized(-this.size);
-    if (code !== undefined) this.#order.send({ code });
+    this.#request.ended();
+    this.#request.resized(-this.size);
+    if (code !== undefined) this.#request.send({ code });
   }
 
   #edit(add: readonly SpaceId[], drop: readonly SpaceId[]): void {
@@ -117,10 +117,10 @@ export class ListWatch {
     for (const space of add) {
       if (this.#names.has(space)) continue;
       this.#names.set(space, { part: undefined, head: undefined });
-      if (mayGiveRead(space, this.#order.claims)) this.#unplaced.add(space);
+      if (mayGiveRead(space, this.#request.claims)) this.#unplaced.add(space);
       else this.#untold.set(space, [space, 0]);
     }
-    this.#order.resized(this.size - before);
+    this.#request.resized(this.size - before);
   }
 
   get #isMarkReached(): boolean {
@@ -154,7 +154,7 @@ export class ListWatch {
     this.#wasStuck = this.#isStuck;
     this.#isAsked = false;
     this.#after(LIST_BEAT_MS + HEADS_SILENT_MS, () => this.end('link-stalled'));
-    this.#order.send({
+    this.#request.send({
       turn: this.#turn++, history: this.#history, heads, isListed: !this.#wasStuck, asks: false,
       edits: this.#edits, mark: serial === undefined ? undefined : { serial, at: 0, held: [] },
     });
@@ -193,7 +193,7 @@ export class ListWatch {
     const [leader, watched] = [engine.leaderOf(group), this.#names.get(space)];
     if (leader === undefined || watched === undefined) return;
     const part = watched.part = this.#groups.get(group) ?? {
-      id: `${this.#order.name} ${++this.#lastSerial}`, group, leader, names: new Set(),
+      id: `${this.#request.name} ${++this.#lastSerial}`, group, leader, names: new Set(),
       edited: new Set(), asked: 0, answered: 0, isIdle: false, mark: undefined,
     };
     this.#groups.set(group, part);
@@ -216,7 +216,7 @@ export class ListWatch {
     const spaces = takeFrom(edited, HEADS_PER_ANSWER_MAX);
     this.#askLeader(part, {
       add: spaces.filter((space) => names.has(space))
-        .map((space) => [space, !includesRead(rightTo(space, this.#order.claims))]),
+        .map((space) => [space, !includesRead(rightTo(space, this.#request.claims))]),
       drop: spaces.filter((space) => !names.has(space)),
     });
   }
@@ -224,7 +224,7 @@ export class ListWatch {
   #askLeader(part: Part, fields: Partial<ListAsk>): void {
     const { id, group, leader } = part;
     const turn = part.asked++;
-    const ask = { ...fields, list: id, user: this.#order.claims.user, turn };
+    const ask = { ...fields, list: id, user: this.#request.claims.user, turn };
     this.#parts.questions.ask(leader, { what: 'listed-heads', group, ask }, (found) => {
       if (this.#groups.get(group) !== part) return;
       if (found !== undefined && turn === part.answered++) return this.#take(part, found);

@@ -8,12 +8,12 @@ import type { StateSizes } from '../../engine/engine.js';
 import { IMPORT_MS, patienceFor } from '../../group/tasks/file-tasks.js';
 import type { HeadsAsk, HeadsFound } from '../../group/heads/head-changes.js';
 import { listWaitMs, type ListAsk, type ListFound } from '../../group/heads/listed-heads.js';
-import type { ImportAnswer, ImportOrder } from '../../group/tasks/import-task.js';
+import type { ImportAnswer, ImportCommand } from '../../group/tasks/import-task.js';
 import { BRING_MS } from '../../group/kept-updates.js';
 import type { Damage } from '../../group/parts/damage-list.js';
-import { REWIND_MS, type RewindAnswer, type RewindOrder } from '../../group/tasks/rewind-task.js';
-import type { KeepAnswer, KeepOrder } from '../../keep/surroundings.js';
-import type { FileAnswer, FileOrder } from '../../space/file-orders.js';
+import { REWIND_MS, type RewindAnswer, type RewindCommand } from '../../group/tasks/rewind-task.js';
+import type { KeepAnswer, KeepRequest } from '../../keep/surroundings.js';
+import type { FileAnswer, FileRequest } from '../../space/file-requests.js';
 import type { NamesAsk, NamesFound } from '../../space/store/state-store.js';
 import type { RecoveryStatus } from '../../group/parts/recovery-period.js';
 
@@ -29,10 +29,11 @@ const kind = <Fields, Answer>(
   ms: number | ((question: Fields) => number), sentAs?: string,
 ): QuestionKind<Fields, Answer> => ({ patienceMs: typeof ms === 'number' ? () => ms : ms, sentAs });
 
-interface ToLeader<Order> {
+interface ToLeader<Request> {
   readonly group: number;
   readonly space: SpaceId;
-  readonly order: Order;
+  /** The command or request. Nodes send it under this name. */
+  readonly order: Request;
 }
 type SpacesOfGroups = readonly (readonly [group: number, spaces: readonly SpaceId[]])[];
 /** One item for each group of the question. */
@@ -58,14 +59,14 @@ export const QUESTION_KINDS = {
   'heads': kind<{ group: number; ask: HeadsAsk }, HeadsFound>(SEARCH_MS),
   'listed-heads':
     kind<{ group: number; ask: ListAsk }, ListFound>(({ ask }) => listWaitMs(ask) + SEARCH_MS),
-  'files': kind<ToLeader<FileOrder>, FileAnswer>(({ order }) => patienceFor(order)),
+  'files': kind<ToLeader<FileRequest>, FileAnswer>(({ order }) => patienceFor(order)),
   /** Delete your folders of this space that no row has, and answer when they are gone. */
   'sweep': kind<{ space: SpaceId }, FileAnswer>(SWEEP_MS),
   /** Take your data for the original (files/generation.ts). */
   'adopt': kind<object, FileAnswer>(ADOPT_MS),
-  'import': kind<ToLeader<ImportOrder>, ImportAnswer>(IMPORT_MS, 'imported'),
-  'rewind': kind<ToLeader<RewindOrder>, RewindAnswer>(REWIND_MS, 'rewound'),
-  'keep': kind<{ order: KeepOrder }, KeepAnswer>(({ order }) => KEEP_MS[order.kind], 'kept'),
+  'import': kind<ToLeader<ImportCommand>, ImportAnswer>(IMPORT_MS, 'imported'),
+  'rewind': kind<ToLeader<RewindCommand>, RewindAnswer>(REWIND_MS, 'rewound'),
+  'keep': kind<{ order: KeepRequest }, KeepAnswer>(({ order }) => KEEP_MS[order.kind], 'kept'),
   /** `ends`: also end the waiting period of this history. */
   'recovery': kind<{ history: string; ends: boolean }, RecoveryStatus>(SEARCH_MS),
   /** Begin this step of `oxbow compact`, or say how far it has come (compaction.ts). */

@@ -7,7 +7,7 @@
  * that another group has the space now.
  */
 import { isSpaceId, type SpaceId } from '@oxbow/sdk/internal';
-import { encodeWord, isWord, logNewer, wordFields } from '../../log/log-format.js';
+import { encodeControlEntry, isControlEntry, logNewer, controlEntryFields } from '../../log/log-format.js';
 import type { SpaceEntries } from './state-store.js';
 
 export interface MovedSpaces {
@@ -20,15 +20,15 @@ export interface MovedSpaces {
 }
 
 export const encodeMoved = ({ spaces, isLast }: MovedSpaces): Uint8Array =>
-  encodeWord({ word: 'moved', spaces, isLast });
+  encodeControlEntry({ word: 'moved', spaces, isLast });
 
 /**
- * Undefined: the entry contains another order. Errors: `log-newer` if a newer version of the server
+ * Undefined: the entry is of another kind. Errors: `log-newer` if a newer version of the server
  * wrote this entry.
  */
 export function decodeMoved(payload: Uint8Array): MovedSpaces | undefined {
-  if (!isWord(payload)) return undefined;
-  const { word, spaces, isLast } = wordFields(payload);
+  if (!isControlEntry(payload)) return undefined;
+  const { word, spaces, isLast } = controlEntryFields(payload);
   if (word !== 'moved') return undefined;
   const isList = Array.isArray(spaces) && spaces.every(isSpaceId);
   if (!isList || typeof isLast !== 'boolean') throw logNewer();

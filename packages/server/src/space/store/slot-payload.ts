@@ -3,7 +3,7 @@
  * that writes the state both read it, because bytes pass between threads much faster than objects.
  */
 import { encodeBatch, readBatch, type SpaceId } from '@oxbow/sdk/internal';
-import { hasParts, hasTransactions, isWord, PARTS_MARK } from '../../log/log-format.js';
+import { hasParts, hasTransactions, isControlEntry, PARTS_MARK } from '../../log/log-format.js';
 import {
   decodeLogEntry, encodeLogEntry, spaceOfRecord, type LogEntry,
 } from '../../transactions/log-records.js';
@@ -17,7 +17,7 @@ export function readPayload(
 ): readonly SpaceEntries[] {
   const moved = decodeMoved(payload);
   if (moved !== undefined) return batchesOfMoved(moved);
-  if (isWord(payload)) return [batchOfErasure(decodeErasure(payload))];
+  if (isControlEntry(payload)) return [batchOfErasure(decodeErasure(payload))];
   if (hasTransactions(payload)) return batchesOf(decodeLogEntry(utf8.decode(payload)));
   const batch = hasParts(payload) ? payload.subarray(PARTS_MARK.length) : payload;
   return readBatch(utf8.decode(batch));

@@ -155,7 +155,7 @@ export interface TableAsk {
   readonly key?: KeyText;
 }
 
-/** An order to delete old commits. The store does a part of the work, and says where to go on. */
+/** A request to delete old commits. The store does a part of the work, and says where to go on. */
 export interface ExpiryAsk {
   /** Commits from before this time have expired. It is in milliseconds since 1970. */
   readonly beforeMs: number;

@@ -18,7 +18,7 @@ import {
 import { groupHead, groupOfBulk } from '../../../cluster/group-frame.js';
 import type { NodeChannel, NodeLinks } from '../../../cluster/node-links.js';
 import { nameOfMember } from '../../../cluster/node-name.js';
-import type { OrderResult, SpaceOrder } from '../../../cluster/order.js';
+import type { CommandResult, SpaceCommand } from '../../../cluster/command.js';
 import type { GroupReport } from '../../../cluster/placement/group-report.js';
 import { runningRows, type Progress } from '../../../cluster/placement/intention.js';
 import {
@@ -32,7 +32,7 @@ import type { MemberId } from '../../../paxos/data/ballot.js';
 import { quorumSize } from '../../../paxos/data/configuration.js';
 import type { PaxosLimits } from '../../../paxos/data/limits.js';
 import type { Regrouper } from '../../../resharding/regrouper.js';
-import { COMMAND_TAG } from '../../../snapshots/state-command.js';
+import { CONTROL_TAG } from '../../../snapshots/check-entry.js';
 import type { StateStore } from '../../../space/store/state-store.js';
 import type { TransactionMessage } from '../../../transactions/message.js';
 import { SYSTEM_GROUP, type GroupServer } from '../../engine.js';
@@ -373,9 +373,9 @@ export class Groups {
     return this.#groups.get(id)?.server;
   }
 
-  /** Writes an order into a group's log. It is lost if another node leads, or the log is full. */
-  propose(id: number, order: Uint8Array): void {
-    isTaken(() => this.#groups.get(id)?.propose(order, COMMAND_TAG));
+  /** Proposes a control entry to a group. It is lost if another node leads, or the log is full. */
+  propose(id: number, command: Uint8Array): void {
+    isTaken(() => this.#groups.get(id)?.propose(command, CONTROL_TAG));
   }
 
   /** True if the map has the group, or had it. A group that is newer has no row either. */
@@ -619,11 +619,11 @@ export class Groups {
   }
 
   /** Deletes a space or its history, if this node leads the space's group. */
-  erase(order: SpaceOrder, done: (result: OrderResult) => void): void {
-    const group = this.groupOf(order.name);
+  erase(command: SpaceCommand, done: (result: CommandResult) => void): void {
+    const group = this.groupOf(command.name);
     const server = this.#groups.get(group)?.server;
     if (server === undefined) return done(nobodyLeads);
-    server.erase(order, (result) => done(group === SYSTEM_GROUP ? result : { ...result, group }));
+    server.erase(command, (result) => done(group === SYSTEM_GROUP ? result : { ...result, group }));
   }
 
   /**
@@ -714,7 +714,7 @@ export class Groups {
   }
 }
 
-const nobodyLeads: OrderResult = {
+const nobodyLeads: CommandResult = {
   code: 'no-leader',
   message: 'Nothing was erased: the partition of this space has no leader. `oxbow cluster doctor` says what is missing.',
 };

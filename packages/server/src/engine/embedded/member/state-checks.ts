@@ -13,8 +13,8 @@ import { checkLimits, type CheckLimits } from '../../../snapshots/limits.js';
 import { decodeCheckMessage, encodeCheckMessage } from '../../../snapshots/state-check-message.js';
 import { StateCheck } from '../../../snapshots/state-check.js';
 import {
-  COMMAND_TAG, decodeCommand, encodeCommand, isCommand,
-} from '../../../snapshots/state-command.js';
+  CONTROL_TAG, decodeCheckEntry, encodeCheckEntry, isCheckEntry,
+} from '../../../snapshots/check-entry.js';
 import { isBadMessage } from '../../../snapshots/state-message.js';
 
 export interface StateChecksParts {
@@ -55,13 +55,13 @@ export class StateChecks {
   }
 
   /**
-   * Call this for each committed log entry. If the entry is a command to compare the data, it is
+   * Call this for each committed log entry. If the entry asks to compare the data, it is
    * handled here, and the result is undefined. Otherwise the result is the same entry.
    */
   seen(slot: number, payload: Uint8Array | undefined): Uint8Array | undefined {
-    if (payload === undefined || !isCommand(payload)) return payload;
-    const command = decodeCommand(payload);
-    if (command?.kind === 'check-state') this.#check.chosen(slot, this.#parts.now());
+    if (payload === undefined || !isCheckEntry(payload)) return payload;
+    const entry = decodeCheckEntry(payload);
+    if (entry?.kind === 'check-state') this.#check.chosen(slot, this.#parts.now());
     return undefined;
   }
 
@@ -96,7 +96,7 @@ export class StateChecks {
 
   #propose(): void {
     try {
-      this.#parts.propose(encodeCommand(), COMMAND_TAG);
+      this.#parts.propose(encodeCheckEntry(), CONTROL_TAG);
     } catch (error) {
       // If the log is full or another server has become the leader, leave this comparison out. The
       // next one comes after a while.

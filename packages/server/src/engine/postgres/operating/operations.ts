@@ -4,7 +4,7 @@ import type { WholeSnapshot } from '../../../backup/cluster-data.js';
 import type { PastWanted } from '../../../backup/past-state.js';
 import type { Lines, SpaceFigures, SpacePart } from '../../../backup/space-figures.js';
 import { splitVersion } from '../../../cluster/app-version.js';
-import type { NodeErased, Order, OrderResult, SpaceOrder } from '../../../cluster/order.js';
+import type { NodeErased, Command, CommandResult, SpaceCommand } from '../../../cluster/command.js';
 import type { DatabaseNode, DatabaseStatus } from '../../../cluster/status/database-status.js';
 import { withoutKey } from '../../../drivers/node-links/node-keys.js';
 import { RecentSamples } from '../../../drivers/process/recent-samples.js';
@@ -20,7 +20,7 @@ export interface OperatedParts extends PostgresParts {
 }
 
 const BY_THEMSELVES = 'Nodes on a database need no such command, and nothing was changed.';
-const INSTEAD: Readonly<Record<Order['kind'], string>> = {
+const INSTEAD: Readonly<Record<Command['kind'], string>> = {
   add: 'A node joins when it is started with the same --engine.',
   drain: 'A node hands its spaces over when it is stopped with SIGTERM.',
   regroup: 'They have no groups to merge.',
@@ -62,12 +62,12 @@ export class OperatedEngine extends PostgresEngine implements Engine {
     done({ kind: 'fatal', error });
   }
 
-  order(order: Order | SpaceOrder, done: (result: OrderResult) => void): void {
-    if (isAboutSpace(order)) this.erase(order, done);
-    else done(this.preview(order));
+  command(command: Command | SpaceCommand, done: (result: CommandResult) => void): void {
+    if (isAboutSpace(command)) this.erase(command, done);
+    else done(this.preview(command));
   }
 
-  preview({ kind }: Order): OrderResult {
+  preview({ kind }: Command): CommandResult {
     return { code: 'command-needless', message: `${BY_THEMSELVES} ${INSTEAD[kind]}` };
   }
 
@@ -143,5 +143,5 @@ export class OperatedEngine extends PostgresEngine implements Engine {
   }
 }
 
-const isAboutSpace = (order: Order | SpaceOrder): order is SpaceOrder =>
-  order.kind === 'delete-space' || order.kind === 'forget-history';
+const isAboutSpace = (command: Command | SpaceCommand): command is SpaceCommand =>
+  command.kind === 'delete-space' || command.kind === 'forget-history';

@@ -1,11 +1,11 @@
 /**
  * What any node can ask the leader of a space about its files. The leader answers when everything
- * that it has read or written for the answer is chosen. Orders and answers travel as JSON, and
- * each order may be repeated.
+ * that it has read or written for the answer is chosen. Requests and answers travel as JSON, and
+ * each request may be repeated.
  */
 import type { FileCode, FileId, FileRow, SpaceId } from '@oxbow/sdk/internal';
 
-export type FileOrder =
+export type FileRequest =
   | { readonly kind: 'find'; readonly id: FileId }
   /** Makes the row, unless there is one. `knownCsn`: see `Grant.csn`. */
   | {
@@ -33,7 +33,7 @@ export interface FileRefusal {
 }
 
 export interface FileFacts {
-  /** For an order about one file: its row afterwards, if it has one. */
+  /** For a request about one file: its row afterwards, if it has one. */
   readonly files: readonly FileRow[];
   /** For `unused`. */
   readonly places?: readonly string[];

@@ -1,6 +1,6 @@
 /**
  * Answers `oxbow recovery` for all nodes. After a restore the nodes join one by one, so some of
- * them may miss the order to end the waiting period. The node that took it tells them later.
+ * them may miss the command to end the waiting period. The node that took it tells them later.
  *
  * Each node stores the end, even if the time has simply run out, because it may be restarted with
  * a longer `--recovery-wait`.
@@ -19,7 +19,7 @@ const CHECK_MS = 10_000;
 
 export type SaveRecoveryEnd = (end: RecoveryEnd, done: (error?: unknown) => void) => void;
 
-interface RecoveryOrdersParts extends Pick<GroupHostParts, 'clock' | 'logger'> {
+interface RecoveryCommandsParts extends Pick<GroupHostParts, 'clock' | 'logger'> {
   readonly recoveryEnd?: RecoveryEnd | undefined;
   readonly saveRecoveryEnd?: SaveRecoveryEnd | undefined;
   readonly questions: NodeQuestions;
@@ -28,27 +28,27 @@ interface RecoveryOrdersParts extends Pick<GroupHostParts, 'clock' | 'logger'> {
   readonly nodes: () => readonly string[];
 }
 
-export class RecoveryOrders {
-  readonly #parts: RecoveryOrdersParts;
+export class RecoveryCommands {
+  readonly #parts: RecoveryCommandsParts;
   #cancelSpread: (() => void) | undefined;
   #cancelWait: (() => void) | undefined;
   /** The history whose end is stored. */
   #ended: string | undefined;
   #isStopped = false;
 
-  constructor(parts: RecoveryOrdersParts) {
+  constructor(parts: RecoveryCommandsParts) {
     this.#parts = parts;
     this.#ended = parts.recoveryEnd?.history;
   }
 
   give(
-    order: FieldsOf<'recovery'>, done: (status: RecoveryStatus, unanswered: string[]) => void,
+    command: FieldsOf<'recovery'>, done: (status: RecoveryStatus, unanswered: string[]) => void,
   ): void {
     const { questions, nodes } = this.#parts;
     const asked = nodes();
-    if (order.ends) this.#spreadEnd(order.history);
+    if (command.ends) this.#spreadEnd(command.history);
     allDone<string, RecoveryStatus | undefined>(
-      asked, (node, next) => questions.ask(node, { what: 'recovery', ...order }, next),
+      asked, (node, next) => questions.ask(node, { what: 'recovery', ...command }, next),
       (all) => done(totalOf(all.map((one) => one ?? {})), asked.filter((_, at) => !all[at])));
   }
 

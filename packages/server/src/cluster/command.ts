@@ -1,7 +1,7 @@
-/** The orders that operators give to a cluster, and their results. */
+/** The commands that operators give to a cluster, and their results. */
 import type { SpaceId } from '@oxbow/sdk/internal';
 
-export type Order =
+export type Command =
   | { readonly kind: 'add'; readonly name: string }
   /** Empty the node: other nodes take its partitions. */
   | { readonly kind: 'drain'; readonly name: string }
@@ -11,25 +11,25 @@ export type Order =
   /** Merge the groups of a cluster that has one for each partition. `name` is `ALL_NODES`. */
   | { readonly kind: 'regroup'; readonly name: string };
 
-/** Each order has a name on its way to the leader. */
+/** Each command has a name on its way to the leader. */
 export const ALL_NODES = 'all';
 
 /**
- * An operator's order to delete the space `name`, or only to erase what was deleted or overwritten
- * in it. `GroupHost` carries it out on the leader. `ClusterMachine` knows only the orders about
- * nodes.
+ * An operator's command to delete the space `name`, or only to erase what was deleted or
+ * overwritten in it. `GroupHost` carries it out on the leader. `ClusterMachine` knows only the
+ * commands about nodes.
  */
-export interface SpaceOrder {
+export interface SpaceCommand {
   readonly kind: 'delete-space' | 'forget-history';
   readonly name: SpaceId;
 }
 
-export interface OrderResult {
+export interface CommandResult {
   /** `done`, or a code of docs/errors.md. */
   readonly code: string;
   readonly message: string;
   /**
-   * The slot of the log entry that carries out an order about a space. A node has obeyed when its
+   * The slot of the log entry that carries out a command about a space. A node has obeyed when its
    * state contains this slot.
    */
   readonly slot?: number | undefined;
@@ -37,7 +37,7 @@ export interface OrderResult {
   readonly group?: number | undefined;
 }
 
-export const nothingToRegroup: OrderResult = {
+export const nothingToRegroup: CommandResult = {
   code: 'command-needless', message: 'This cluster has no partitions, so there is nothing to regroup.',
 };
 
