@@ -70,6 +70,15 @@ interface ProgramSpace {
   readonly stop: () => void;
 }
 
+interface Made {
+  readonly space: string;
+  readonly id: UpdateId;
+  readonly at: number;
+  readonly host: unknown;
+  /** True if a crash took the update before it was saved. */
+  isLostUnsaved: boolean;
+}
+
 export class SimProgram implements Viewer, Customer {
   /** When the user last imported a bundle, in virtual ms. */
   readBundleAtMs: number | undefined;
@@ -86,9 +95,7 @@ export class SimProgram implements Viewer, Customer {
   /** How to recognise each update in `saved` under a new id, by its present id and its space. */
   readonly #origins = new Map<string, { readonly first: string; readonly receipt: Receipt }>();
   /** The updates that this program has written, the newest last. Each start has a new host. */
-  readonly #made: { readonly space: string; readonly id: UpdateId; readonly host: unknown }[] = [];
-  /** The updates that a crash took before they were saved, by their id and their space. */
-  readonly #lostUnsaved = new Set<string>();
+  readonly #made: Made[] = [];
   /** The updates that the user of this program has undone. */
   readonly #undone = new Set<string>();
   /**
@@ -452,8 +459,7 @@ export class SimProgram implements Viewer, Customer {
     if (this.#host !== undefined) this.#parts.setting.authors.wrote(this.name, name, receipt, this.#host.machine);
     this.#parts.setting.orders.get(name)?.wrote(this.name, receipt);
     this.#follow(open, receipt);
-    this.#made.push({ space: name, id: receipt.id, host: this.#host });
-    this.#lostUnsaved.delete(`${updateKey(receipt.id)} ${name}`);
+    this.#made.push({ space: name, id: receipt.id, at: receipt.at, host: this.#host, isLostUnsaved: false });
   }
 
   /** The user undoes an earlier update, or dismisses a conflict, or repeats the rejected update. */
@@ -461,7 +467,7 @@ export class SimProgram implements Viewer, Customer {
     const { random, setting: { swarm } } = this.#parts;
     const { name, replica } = space.open;
     const made = this.#made.filter((one) => one.space === name).slice(-20);
-    if (made.length > 0 && random.chance(swarm.app.pins / 2)) this.#undo(space, random.pick(made).id);
+    if (made.length > 0 && random.chance(swarm.app.pins / 2)) this.#undo(space, random.pick(made));
     const conflicts = replica.conflicts();
     if (conflicts.length === 0 || !random.chance(0.2)) return;
     const { id, outcome, version, name: mutation } = random.pick(conflicts);
@@ -491,13 +497,13 @@ export class SimProgram implements Viewer, Customer {
     return receipt;
   }
 
-  #undo(space: ProgramSpace, id: UpdateId): void {
+  #undo(space: ProgramSpace, made: Made): void {
     try {
-      this.#takeBack(space.open, id);
+      this.#takeBack(space.open, made.id);
     } catch (error) {
       if (!(error instanceof OxbowError) || !CANNOT_UNDO.has(error.code)) throw error;
       // The mutation may be unknown here because a newer version of the app has called it.
-      if (error.code !== 'mutation-unknown') this.#mustBeUndoable(space, id);
+      if (error.code !== 'mutation-unknown') this.#mustBeUndoable(space, made);
     }
   }
 
@@ -509,10 +515,11 @@ export class SimProgram implements Viewer, Customer {
     const { name, replica } = space.open;
     const pending = new Set(replica.pending().map(({ id }) => updateKey(id)));
     const { undos } = replica.insides.state;
-    for (const { space: where, id } of this.#made.slice(-20)) {
+    for (const made of this.#made.slice(-20)) {
+      const { space: where, id } = made;
       if (where !== name || pending.has(updateKey(id)) || undos.get(id) !== undefined) continue;
       // The inverse of a reissued update is stored under its new id, which `checkUndo` finds.
-      if (!unlessImpossible(() => replica.checkUndo(id))) this.#mustBeUndoable(space, id);
+      if (!unlessImpossible(() => replica.checkUndo(id))) this.#mustBeUndoable(space, made);
     }
   }
 
@@ -520,7 +527,7 @@ export class SimProgram implements Viewer, Customer {
    * Call this when an update cannot be undone. That is an error if the update was applied and its
    * mutation has an inverse, unless one of the exceptions below explains it.
    */
-  #mustBeUndoable({ open: { name, replica, truth }, openedCsn }: ProgramSpace, id: UpdateId): void {
+  #mustBeUndoable({ open: { name, replica, truth }, openedCsn }: ProgramSpace, { id, at, isLostUnsaved }: Made): void {
     const { swarm, access } = this.#parts.setting;
     // The undos leave the device with the rows.
     if (access?.isExcused(this.user, name) === true) return;
@@ -528,9 +535,10 @@ export class SimProgram implements Viewer, Customer {
     const key = updateKey(id);
     const entry = truth.entries[(truth.csnByUpdate.get(key) ?? Infinity) - 1];
     if (entry === undefined || entry.csn > replica.head.csn || this.#undone.has(key)) return;
-    if (this.#lostUnsaved.has(`${key} ${name}`)) return;
     const { body, outcome } = entry;
-    if (outcome.kind === 'rejected' || (body?.name !== 'add' && body?.name !== 'book')) return;
+    // After a crash, two updates can have this id, and the commit is that of only one of them.
+    if (isLostUnsaved || body?.at !== at) return;
+    if (outcome.kind === 'rejected' || (body.name !== 'add' && body.name !== 'book')) return;
     // If a snapshot skips a commit, the update keeps the inverse that it had while it was pending.
     // That needs loaded rows, the outcome that was shown, and no earlier copy of the update.
     const mayGetRowsFirst = swarm.firstLoadChars !== undefined && body.context.csn === 0;
@@ -793,12 +801,12 @@ export class SimProgram implements Viewer, Customer {
     const pending = new Set(replica.tentative.flatMap(({ id, formerly = id }) =>
       [updateKey(id), updateKey(formerly)]));
     // A later update may have taken the id of a lost one.
-    const hosts = new Map(this.#made.filter(({ space }) => space === name)
-      .map(({ id, host }) => [updateKey(id), host]));
-    for (const [key, host] of hosts) {
-      if (host === this.#host || pending.has(key) || this.#origins.has(`${key} ${name}`)) continue;
+    const lastById = new Map(this.#made.filter(({ space }) => space === name)
+      .map((made) => [updateKey(made.id), made]));
+    for (const [key, made] of lastById) {
+      if (made.host === this.#host || pending.has(key) || this.#origins.has(`${key} ${name}`)) continue;
       const isSettledHere = (truth.csnByUpdate.get(key) ?? Infinity) <= replica.head.csn;
-      if (!isSettledHere) this.#lostUnsaved.add(`${key} ${name}`);
+      if (!isSettledHere) made.isLostUnsaved = true;
     }
   }
 
