@@ -227,6 +227,26 @@ test.each([
   expect(payments(one)).toEqual([]);
 });
 
+test('an imported update is not shown as applied if the rows no longer have the refusal of its own order', () => {
+  const one = open();
+  one.mutate('order', order('a'));
+  one.write();
+  one.mutate('pay', { id: 'p', order: 'a' });
+  const exported = must(one.space.tentative[1]);
+  one.restart();
+  settle(one, 1, REFUSED);
+  one.mutate('order', order('b'));
+  one.write();
+  settle(one, 2);
+  one.space.adopt([exported]);
+  expect(outcomes(one)).toEqual([refusedBy('dependency-refused', 1)]);
+
+  const ledger = one.space.insides.state.ledger.lines();
+  one.space.receiveBase({ history: 'h', csn: 9, at: 90, lamport: 9, ledger, pages: [], outcomesSince: 0 });
+  expect(outcomes(one)).toEqual([refusedBy('dependency-unknown', 1)]);
+  expect(payments(one)).toEqual([]);
+});
+
 /** A copy of this replica has reissued the first update, and the server has rejected it. */
 function rejectFirstOfCopy(one: OneSpace<typeof shop>): UpdateId {
   const first = must(one.ownUpdates()[0]);

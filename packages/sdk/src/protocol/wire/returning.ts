@@ -2,7 +2,7 @@
  * What devices and servers must agree on when lost work returns: which commits can return at all,
  * how two results are compared, and how the server tells an author that a result has changed.
  */
-import { updateKey } from '../data/ids.js';
+import { updateKey, type SpaceId } from '../data/ids.js';
 import type {
   CommitEntry, Effect, FormerPlace, KeyText, Outcome, Parts, Update,
 } from '../data/update.js';
@@ -36,6 +36,13 @@ export const wasCommitted = (
 /** True if the device knows the number of its lost commit in this space. */
 export const wasCommittedIn = (was: FormerPlace | undefined, space: string): boolean =>
   Object.hasOwn(was?.csns ?? {}, space);
+
+/**
+ * True if the update has got a new ID in its home `space`. That renews its `context.csn`, which
+ * then no longer tells what its author had seen.
+ */
+export const isReissued = ({ formerly, context }: Update, space: SpaceId): boolean =>
+  (formerly ?? context.spaces?.[space]) !== undefined;
 
 /** False for the server's own tables, and for jobs, whose rows have the time of their commit. */
 export const isShownTable = ({ table }: Pick<Effect, 'table'>): boolean =>

@@ -13,6 +13,7 @@ import type {
   CommitEntry, Context, LedgerLine, Mark, ReplicaId, Row, SpaceId, Summary, Update, UpdateId,
 } from '../../protocol/index.js';
 import { COVERAGE_KEY } from '../../protocol/wire/latest-time.js';
+import { isReissued } from '../../protocol/wire/returning.js';
 import type {
   IdentityLoss, SpaceHead, StoredReplicaSpace, StoredTable,
 } from '../disk/changes.js';
@@ -405,9 +406,11 @@ export class SpaceState<A extends AppDefinition> implements Holding {
   /**
    * Does what the server does when the commit of a needed update is gone. It keeps a row for each
    * outcome other than `applied` until the author has seen it (model/rows/outcome-row.ts), so only
-   * for the author's own next updates does a missing row prove anything.
+   * for the author's own next updates does a missing row prove anything. A reissued update is not
+   * one of those, because its replica may have seen the outcome before it got its ID.
    */
-  #standingByRows(id: UpdateId, { id: waiting, needs, context }: Update): Standing {
+  #standingByRows(id: UpdateId, neededBy: Update): Standing {
+    const { id: waiting, needs, context } = neededBy;
     const { base, log } = this.layers;
     const seq = this.ledger.seqOf(id.replica);
     const isSameAuthor = id.replica === waiting.replica;
@@ -418,7 +421,7 @@ export class SpaceState<A extends AppDefinition> implements Holding {
     const covers = ({ since = Infinity, importCsn = since, through = -1 }: Row = {}): boolean =>
       Math.min(Number(since), Number(importCsn)) <= context.csn
       && this.kept.after(Number(through), 0, this.csn) !== 'trimmed';
-    const isKnown = outcome.kind !== 'applied' || (isSameAuthor
+    const isKnown = outcome.kind !== 'applied' || (isSameAuthor && !isReissued(neededBy, this.space)
       && (covers(this.baseCoverage) || covers(base.row(OUTCOME_TABLE, COVERAGE_KEY))));
     return isKnown ? standingWith(id, outcome, needs) : 'unknown';
   }

@@ -14,9 +14,9 @@
  * The retry of a conflict is treated like an undo (follow-ups.ts).
  */
 import {
-  checksum, isOfKey, keyText, OUTCOME_TABLE, outcomeEffect, outcomeIn, updateKey, type CommitEntry,
-  type Effect, type KeyText, type Outcome, type ReplicaId, type Row, type SpaceId, type Tables,
-  type Update, type UpdateId,
+  checksum, isOfKey, isReissued, keyText, OUTCOME_TABLE, outcomeEffect, outcomeIn, updateKey,
+  type CommitEntry, type Effect, type KeyText, type Outcome, type ReplicaId, type Row, type SpaceId,
+  type Tables, type Update, type UpdateId,
 } from '@oxbow/sdk/internal';
 import {
   fits, identitiesOf, isEmpty, markOf, nothingToUndo, replacementOf, UNDO_PREFIX, verdictsOf,
@@ -116,8 +116,7 @@ export class FirstIds {
     if (replacement !== undefined) return this.#summaryAbout(replacement, user) !== undefined;
     // An author who has seen the result of the other undos really wants this one. A reissue hides
     // that, because it renews `csn`, and the first number may be that of another history.
-    const isReissued = (update.formerly ?? context.spaces?.[space]) !== undefined;
-    const seenCsn = isReissued ? 0 : context.csn;
+    const seenCsn = isReissued(update, space) ? 0 : context.csn;
     return identitiesOf(needs).some((followUp) => {
       const undos = this.#summaryAbout(followUp, user);
       return undos !== undefined && seenCsn < lastOfOthers(undos, tabOf(id, first));

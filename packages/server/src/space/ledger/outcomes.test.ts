@@ -144,6 +144,29 @@ test('if an update depends on others whose commits are deleted, their stored res
   ]);
 });
 
+test.each<[string, Partial<Update>]>([
+  ['was imported from a file', { formerly: { replica: replicaOf('old'), seq: 1 } }],
+  ['was unsaved when its page went to sleep', { context: { csn: 20, vector: {}, spaces: { [spaceOf('team')]: 1 } } }],
+])('an update that %s is not applied if it depends on one whose stored rejection is deleted', (_, reissued) => {
+  const { server, id } = refused();
+  work(server, 30);
+  const context = { csn: 20, vector: {} };
+  const ann = server.client('ann').open('team', { history: 'history-1', csn: 20 });
+  ann.bring('team', { ...add(ann), id: { ...id, seq: 4 }, lamport: 50, context });
+  const dan = server.client('dan', 'dan').open('team');
+  dan.bring('team', ...Array.from({ length: 10 }, () => add(dan)));
+  server.settle();
+  server.store.keptEntries = 8;
+
+  const later = server.restarted();
+  const again = later.client('ann').open('team', { history: 'history-1', csn: 20 });
+  const needs = { policy: 'reject', seqs: { [id.replica]: [id.seq] } } as const;
+  again.bring('team', { ...add(again), id: { ...id, seq: 5 }, lamport: 99, context, needs, ...reissued });
+  later.settle();
+  const commit = later.store.stored(spaceOf('team'))?.entries.findLast((entry) => entry.id.replica === id.replica);
+  expect(commit?.outcome).toEqual({ kind: 'rejected', code: 'dependency-unknown', detail: id });
+});
+
 test('the server does not claim to have all results if an older version of the server stored none', () => {
   const { server } = refused();
   work(server, 30);

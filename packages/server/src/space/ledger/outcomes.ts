@@ -17,9 +17,9 @@
  * space is opened, the coverage starts anew.
  */
 import {
-  COVERAGE_KEY, encodeEntry, encodeRow, isLaterTime, latestTimeKey, OUTCOME_TABLE, outcomeEffect,
-  outcomeIn, reissuedKey, standingWith, type CommitEntry, type Effect, type KeyText, type ReplicaId,
-  type Row, type Standing, type Tables, type Update, type UpdateId,
+  COVERAGE_KEY, encodeEntry, encodeRow, isLaterTime, isReissued, latestTimeKey, OUTCOME_TABLE,
+  outcomeEffect, outcomeIn, reissuedKey, standingWith, type CommitEntry, type Effect, type KeyText,
+  type ReplicaId, type Row, type SpaceId, type Standing, type Tables, type Update, type UpdateId,
 } from '@oxbow/sdk/internal';
 import type { RecentLogBounds } from '../store/recent-log.js';
 import type { KeptCommit } from '../store/state-store.js';
@@ -165,11 +165,12 @@ export class Outcomes {
   }
 
   /**
-   * Tells whether the update `id` was applied, although its commit is deleted. The second argument
-   * is an update that depends on it. Its author did not know that commit yet, so if the update had
-   * been rejected, the table would still have the result.
+   * Tells whether the update `id` was applied, although its commit is deleted. `neededBy` is an
+   * update that depends on it. Its author did not know that commit yet, so if the update had been
+   * rejected, the table would still have the result. That is not true of a reissued update, whose
+   * replica may have seen the result, and so had it deleted, before the update got its id.
    */
-  standingOf(id: UpdateId, neededBy?: Update): Standing {
+  standingOf(id: UpdateId, space: SpaceId, neededBy?: Update): Standing {
     const settled = outcomeIn(this.#tables, id);
     // A row with the result `applied` belongs to an update that was brought by a file or a peer,
     // or may be a `Rerun`. Another update may have the same id.
@@ -177,7 +178,8 @@ export class Outcomes {
       return standingWith(id, settled.outcome, neededBy?.needs);
     }
     const since = sinceOnThisServer(this.#tables, this.since);
-    const wouldBeHere = id.replica === neededBy?.id.replica && since <= neededBy.context.csn;
+    const wouldBeHere = id.replica === neededBy?.id.replica && since <= neededBy.context.csn
+      && !isReissued(neededBy, space);
     return wouldBeHere ? standingWith(id, { kind: 'applied' }, neededBy.needs) : 'unknown';
   }
 
