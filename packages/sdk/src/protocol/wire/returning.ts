@@ -44,6 +44,13 @@ export const wasCommittedIn = (was: FormerPlace | undefined, space: string): boo
 export const isReissued = ({ formerly, context }: Update, space: SpaceId): boolean =>
   (formerly ?? context.spaces?.[space]) !== undefined;
 
+/**
+ * The rejection of an update or of its retry, if the other one has already done what the user last
+ * asked for. It is no conflict, because a further retry would do that again.
+ */
+export const ALREADY_DONE: Outcome =
+  { kind: 'rejected', code: 'already-retried', detail: { isDone: true } };
+
 /** False for the server's own tables, and for jobs, whose rows have the time of their commit. */
 export const isShownTable = ({ table }: Pick<Effect, 'table'>): boolean =>
   table[0] !== '.' && !table.startsWith('oxbowJob');

@@ -87,6 +87,7 @@ test('the rows stay bounded, and an update whose row is gone is left to its auth
 
 describe('the retry of a conflict', () => {
   const ALREADY_RETRIED = { kind: 'rejected', code: 'already-retried' };
+  const ALREADY_DONE = { ...ALREADY_RETRIED, detail: { isDone: true } };
   const retryOf = (at: number, changed?: { argsHash?: number; hasRun?: boolean }): Partial<Update> =>
     ({ needs: { policy: 'reject', seqs: {}, retries: { replica: replicaOf('laptop'), seq: 1, at, ...changed } } });
 
@@ -115,13 +116,13 @@ describe('the retry of a conflict', () => {
     }
 
     test('take effect once if the retry comes first', () => {
-      expect(send(after(retryOf(5)), 'phone', [ofLaptop()])).toEqual([ALREADY_RETRIED, false]);
-      expect(send(after(retryOf(5, { argsHash: 1 })), 'laptop')).toEqual([ALREADY_RETRIED, false]);
+      expect(send(after(retryOf(5)), 'phone', [ofLaptop()])).toEqual([ALREADY_DONE, false]);
+      expect(send(after(retryOf(5, { argsHash: 1 })), 'laptop')).toEqual([ALREADY_DONE, false]);
     });
 
     test('take effect once if the original comes first', () => {
       const server = after(ofLaptop());
-      expect(send(server, 'a', [{ ...retryOf(5), at: 9 }])).toEqual([ALREADY_RETRIED, false]);
+      expect(send(server, 'a', [{ ...retryOf(5), at: 9 }])).toEqual([ALREADY_DONE, false]);
       expect(send(server, 'b', [retryOf(5, { argsHash: 1 })])).toEqual([ALREADY_RETRIED, false]);
     });
 

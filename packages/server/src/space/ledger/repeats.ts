@@ -5,8 +5,8 @@
  * needs to know which of them has answered. See docs/internals/identity.md.
  */
 import {
-  TRANSACT, wasCommitted, type CommitEntry, type Outcome, type ReplicaId, type SeenUpdate,
-  type SpaceId, type Update, type UpdateId,
+  ALREADY_DONE, TRANSACT, wasCommitted, type CommitEntry, type Outcome, type ReplicaId,
+  type SeenUpdate, type SpaceId, type Update, type UpdateId,
 } from '@oxbow/sdk/internal';
 import type { FirstIds } from './first-ids.js';
 import { ALREADY_RETRIED, replacedBy, replacementOf } from './follow-ups.js';
@@ -33,6 +33,7 @@ export interface RepeatsParts extends Omit<ReissuedConfig, 'executedSeq'> {
 const NONE: Earlier = { kind: 'none' };
 const UNSURE: Earlier = { kind: 'unsure' };
 const RIVALLED: Earlier = { kind: 'committed', outcome: ALREADY_RETRIED };
+const DONE: Earlier = { kind: 'committed', outcome: ALREADY_DONE };
 
 export class Repeats {
   readonly #parts: Omit<RepeatsParts, 'stored'>;
@@ -61,7 +62,12 @@ export class Repeats {
     const isUnsure = this.#mayBeRepeat(update, user) || (twin && this.#mayBeRepeat(twin, user));
     if (isUnsure) return UNSURE;
     const isReplaced = this.#isReplaced(update, user) || (twin && this.#isReplaced(twin, user));
-    if (isReplaced || this.#hasOriginalRun(update, user)) return RIVALLED;
+    if (isReplaced) return DONE;
+    const ofOriginal = this.#outcomeOfOriginal(update, user);
+    if (ofOriginal !== undefined && ofOriginal.kind !== 'rejected') {
+      const isUnchanged = update.needs?.retries?.argsHash === undefined;
+      return isUnchanged && ofOriginal.kind === 'applied' ? DONE : RIVALLED;
+    }
     return this.#mayOriginalHaveRun(update, user) ? UNSURE : NONE;
   }
 
@@ -139,13 +145,12 @@ export class Repeats {
     return this.#reissued.hasFollowUp(retry, user) || this.#parts.firstIds.hasFollowUp(retry, user);
   }
 
-  /** True for a retry if the update that it should replace has taken effect after all. */
-  #hasOriginalRun(retry: Update, user: string | null): boolean {
+  /** For a retry, the outcome of the update that it should replace, if that has come back. */
+  #outcomeOfOriginal(retry: Update, user: string | null): Outcome | undefined {
     const original = replacedBy(retry);
-    if (original === undefined) return false;
+    if (original === undefined) return undefined;
     const twin = twinOf(original);
-    const outcome = this.#outcomeOf(original, user) ?? (twin && this.#outcomeOf(twin, user));
-    return outcome !== undefined && outcome.kind !== 'rejected';
+    return this.#outcomeOf(original, user) ?? (twin && this.#outcomeOf(twin, user));
   }
 
   /** A retry with other arguments has no `formerly`, but its lost original may be back as well. */
