@@ -201,9 +201,19 @@ export function namesRetiredReplica(
   });
 }
 
-/** Peers refuse an update from before a deletion, which its author shows until it is rejected. */
-export const hasUpdateFromBeforeDeletion = ({ insides: { state } }: SpaceReplica<typeof app>): boolean =>
-  state.layers.log.entries.some(({ own, update: { context: { csn } } }) => own && csn > 0 && csn < state.deletedCsn);
+/**
+ * The pending updates that a replica's peers must have too. They refuse an update from before a
+ * deletion, which its author shows until it is rejected, and so they lack the author's later ones.
+ */
+function sharedAt({ insides: { state } }: SpaceReplica<typeof app>): string[] {
+  const { entries } = state.layers.log;
+  const refused = entries.find(({ own, update: { context: { csn } } }) => own && csn > 0 && csn < state.deletedCsn);
+  return entries.filter(({ own, update }) => !own || update.id.seq < (refused?.update.id.seq ?? Infinity))
+    .map(({ update }) => updateKey(update.id));
+}
+
+export const showsOnlyShared = (replica: SpaceReplica<typeof app>): boolean =>
+  sharedAt(replica).length === replica.tentative.length;
 
 /**
  * The pending updates that a replica shows as `dependency-unknown`, and that need an update whose
@@ -221,7 +231,8 @@ function undecidedAt(replica: SpaceReplica<typeof app>): string {
 
 /**
  * Call it when these programs have been connected for a while. If two of them differ in which
- * updates they cannot decide, they need only have the same updates in the same order.
+ * updates they cannot decide, or one also shows updates that its peers refuse, they need only have
+ * the same other updates in the same order.
  */
 export function checkSameRows(
   programs: readonly { readonly name: string; readonly replica: SpaceReplica<typeof app> }[],
@@ -229,12 +240,14 @@ export function checkSameRows(
   const [first, ...others] = programs;
   if (first === undefined) return;
   const promise = 'honest peers show the same rows without a server';
-  for (const { name, replica } of others) {
+  const comparable = programs.filter(({ replica }) => showsOnlyShared(replica));
+  for (const program of others) {
+    const { name, replica } = program;
     const undecided = undecidedAt(replica);
-    const alike = programs.find((one) => undecidedAt(one.replica) === undecided) ?? first;
+    const alike = comparable.find((one) => showsOnlyShared(replica) && undecidedAt(one.replica) === undecided) ?? program;
     const describe = (one: SpaceReplica<typeof app>): string => {
-      const order = alike === first ? '' : `: ${one.pending().map(({ id }) => updateKey(id)).join()}`;
-      return `csn ${one.csn}, ${one.pending().length} pending${order}`;
+      const shared = sharedAt(one);
+      return `csn ${one.csn}, ${shared.length} pending${alike === first ? '' : `: ${shared.join()}`}`;
     };
     const expected = describe(first.replica);
     const found = describe(replica);

@@ -21,7 +21,7 @@ import type { SigningKey } from '../../../../packages/server/src/drivers/peers/e
 import { keyNamed, replicaWith } from '../../../../packages/server/src/group/testing/test-certifier.js';
 import type { Truth } from '../checks/checkers.js';
 import { checkHealing } from '../checks/healing.js';
-import { checkCarrierGoesOn, checkSameRows, checkWordsCountNothing, MeshChecks, hasUpdateFromBeforeDeletion, namesRetiredReplica } from '../checks/mesh.js';
+import { checkCarrierGoesOn, checkSameRows, checkWordsCountNothing, MeshChecks, namesRetiredReplica, showsOnlyShared } from '../checks/mesh.js';
 import type { Pair } from '../checks/service.js';
 import { checkSilenceExplained, SignatureRequests } from '../checks/silence.js';
 import { SnapshotChecks } from '../checks/snapshot.js';
@@ -321,10 +321,11 @@ export class Nearby {
         (id === space ? { name, replica } : [])));
       const { activeMax } = this.#setting.swarm.programs.runs;
       if (namesRetiredReplica(shown.map(({ replica }) => replica), truthOf(this.#setting, space), activeMax)) return;
-      if (shown.some(({ replica }) => hasUpdateFromBeforeDeletion(replica))) return;
       this.#setting.world.trace(`${ring.length} programs have gathered`);
       checkSameRows(shown);
-      if (this.#mesh.splitEveryMs !== undefined && ring.length === programs.length) this.#checkHealing(ring, space);
+      // Peers take no new update from an author whose earlier one they refuse.
+      const canAllWrite = ring.length === programs.length && shown.every(({ replica }) => showsOnlyShared(replica));
+      if (this.#mesh.splitEveryMs !== undefined && canAllWrite) this.#checkHealing(ring, space);
     };
   }
 
