@@ -139,7 +139,8 @@ describe('a retry whose commit has no arguments, because its author has lost the
 describe('a commit whose author has lost the right', () => {
   const reissued = { formerly: idOf('a') };
   const undo = { needs: { undoes: idOf('old') } };
-  const retry = { needs: { retries: { ...idOf('old'), at: 1 } } };
+  const retryWith = (more: object) => ({ needs: { retries: { ...idOf('old'), at: 1, ...more } } });
+  const retry = retryWith({});
 
   interface Story {
     readonly first?: object;
@@ -169,6 +170,7 @@ describe('a commit whose author has lost the right', () => {
     ['the original of a reissued update', { first: { formerly: idOf('c') }, again: {} }],
     ['a second undo', { first: undo, again: { ...undo, at: 2 } }],
     ['a second retry', { first: retry, again: { ...retry, at: 2 } }],
+    ['a second retry whose new arguments are withheld', { first: retryWith({ argsHash: 5 }), again: retryWith({ argsHash: 0 }) }],
   ])('may repeat the earlier outcome for %s', (_, story) => {
     expect(() => play(story)).not.toThrow();
   });
@@ -178,6 +180,8 @@ describe('a commit whose author has lost the right', () => {
     ['only its first ID is the same', { again: { ...reissued, at: 2 } }],
     ['it is the first undo', { again: undo }],
     ['it is the first retry', { again: retry }],
+    ['the earlier retry had other arguments', { first: retry, again: retryWith({ argsHash: 0 }) }],
+    ['it adds to the update that the earlier retry has replaced', { first: retry, again: retryWith({ hasRun: true }) }],
     ['it writes a row', { again: reissued, more: { effects: [ROW] } }],
     ['it tells another outcome', { again: reissued, more: { outcome: { kind: 'alternative', index: 0 } } }],
     ['a restore has lost the earlier commit', { again: reissued, isRestored: true }],

@@ -35,7 +35,17 @@ export function isRepeatOf(earlier: readonly CommitEntry[], entry: CommitEntry):
 }
 
 const repeats = (first: CommitEntry, again: CommitEntry): boolean =>
-  areEqual(first.outcome, again.outcome) && isSameRequest(first, again);
+  areEqual(first.outcome, again.outcome) && isSameRequest(first, again) && !haveOtherArgs(first, again);
+
+/** True for two retries whose arguments are known to differ. A hash of 0 is withheld. */
+function haveOtherArgs(first: CommitEntry, again: CommitEntry): boolean {
+  const one = first.body?.needs?.retries;
+  const other = again.body?.needs?.retries;
+  if (one === undefined || other === undefined) return false;
+  const areBothChanged = one.argsHash !== undefined && other.argsHash !== undefined;
+  const isWithheld = one.argsHash === 0 || other.argsHash === 0;
+  return one.argsHash !== other.argsHash && !(areBothChanged && isWithheld);
+}
 
 const isAlreadyRetried = ({ outcome }: CommitEntry): boolean =>
   outcome.kind === 'rejected' && outcome.code === 'already-retried';
@@ -78,7 +88,7 @@ function marksOf({ id, body }: CommitEntry): string[] {
   const { formerly = id, name, at, needs } = body;
   // One of two copies may name the stand-in for their first id.
   const marks = [`${name} ${updateKey(standInFor(formerly))} ${at}`];
-  if (needs?.retries) marks.push(`retry of ${updateKey(needs.retries)} ${needs.retries.at}`);
+  if (needs?.retries) marks.push(`retry of ${updateKey(needs.retries)} ${needs.retries.at} ${needs.retries.hasRun ?? false}`);
   return marks;
 }
 
