@@ -9,6 +9,7 @@ import type * as FastCheck from 'fast-check';
 import { play, type Invariant, type Played, type Scenario, type Step } from './history.js';
 import { TextEdits } from './text-edits.js';
 import type { Devices, Users } from './users.js';
+import { mustHaveSoundSchemas } from '../host/schema-mistakes.js';
 import { mustBeWholeApp } from '../space/running/whole-app.js';
 
 /**
@@ -155,6 +156,7 @@ function mustBeUsable<A extends AppDefinition>(options: FuzzOptions<A>): void {
     throw new OxbowError('bad-argument', `${problem} Write: fuzz({ app, spaces: { team: { add: fc.record({ … }) } }, invariant }).`);
   };
   mustBeWholeApp(options?.app);
+  mustHaveSoundSchemas(options.app);
   const { app, spaces, invariant, users, runs = 1, steps = 1 } = options;
   if (typeof invariant !== 'function') refuse('`invariant` is no function.');
   if (users?.length === 0) refuse('`users` is empty.');

@@ -26,8 +26,12 @@ interface ZodPart {
 
 type ArkPart = Readonly<Record<'base' | 'domain' | 'proto', object>>;
 
+/** The names of the fields on a path through a JSON Schema. */
+export const fieldsOnPath = (path: readonly unknown[]): readonly unknown[] =>
+  path.filter((_, at) => path[at - 1] === 'properties');
+
 function refuse(what: unknown, path: readonly unknown[] = []): never {
-  const fields = path.filter((_, at) => path[at - 1] === 'properties').join('.');
+  const fields = fieldsOnPath(path).join('.');
   throw new Error(`JSON has no ${typeof what === 'function' ? what.name : String(what)}${fields && `, as in '${fields}'`}`);
 }
 
@@ -95,6 +99,23 @@ function cureFor(schema: DescribedSchema): string {
   }
   return 'Use `zod` instead of `zod/mini`';
 }
+
+/** Resolves references and unions. `seen` stops a schema that refers to itself. */
+export function variantsOf(
+  schema: JsonObject, root: JsonObject, seen = new Set<JsonObject>(),
+): readonly JsonObject[] {
+  if (seen.has(schema)) return [];
+  seen.add(schema);
+  const { $ref, anyOf, oneOf, allOf, type } = schema;
+  if (type !== undefined) return [schema];
+  const parts = typeof $ref === 'string' ? [referredBy($ref, root)] : anyOf ?? oneOf ?? allOf;
+  if (!Array.isArray(parts)) return [schema];
+  return parts.flatMap((part) => variantsOf(isObject(part) ? part : {}, root, seen));
+}
+
+/** Follows a JSON Pointer such as `#/$defs/Room`. */
+const referredBy = (pointer: string, root: JsonObject): unknown => pointer.split('/').slice(1)
+  .reduce<unknown>((at, step) => own(at, step.replaceAll('~1', '/').replaceAll('~0', '~')), root);
 
 // A schema as a part of another document.
 

@@ -5,6 +5,7 @@
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { OxbowError, type AppDefinition } from '@oxbow/sdk/internal';
+import { mustHaveSoundSchemas } from '../host/schema-mistakes.js';
 import { inputOf } from './backup.js';
 import { compileApp } from './loading/load-app.js';
 import { withProgress } from './program/progress.js';
@@ -29,6 +30,7 @@ export async function check(module: string, flags: CheckFlags): Promise<void> {
     throw new OxbowError('config-invalid', 'Cannot use --force alone. To accept an unsafe change, give --update --force.');
   }
   const app = await compileApp(resolve(module));
+  mustHaveSoundSchemas(app);
   const { release, gaps } = describeRelease(app);
   const recorded = readRelease(RELEASE_FILE);
   const last = recorded ?? release;

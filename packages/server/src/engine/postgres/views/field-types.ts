@@ -4,6 +4,7 @@
  * the names of the key and of the indexed fields are known.
  */
 import { errorMessage, type TableShape } from '@oxbow/sdk/internal';
+import { variantsOf } from '../../../calls/json-schema.js';
 
 /** `json`: a list, an object, or one of several types. `key`: any type that a key can have. */
 export type FieldType =
@@ -65,21 +66,6 @@ function propertiesOf(root: Fields): Map<string, Fields[]> {
   }
   return properties;
 }
-
-/** Resolves references and unions. `seen` stops a schema that refers to itself. */
-function variantsOf(schema: Fields, root: Fields, seen = new Set<Fields>()): readonly Fields[] {
-  if (seen.has(schema)) return [];
-  seen.add(schema);
-  const { $ref, anyOf, oneOf, allOf, type } = schema;
-  if (type !== undefined || MARK in schema) return [schema];
-  const parts = typeof $ref === 'string' ? [referredBy($ref, root)] : anyOf ?? oneOf ?? allOf;
-  if (!Array.isArray(parts)) return [schema];
-  return parts.flatMap((part) => variantsOf(recordOf(part), root, seen));
-}
-
-/** Follows a JSON Pointer such as `#/$defs/Room`. */
-const referredBy = (pointer: string, root: Fields): unknown => pointer.split('/').slice(1)
-  .reduce<unknown>((at, step) => recordOf(at)[step.replaceAll('~1', '/').replaceAll('~0', '~')], root);
 
 const SCALARS = ['string', 'integer', 'number', 'boolean', 'date', 'bigint'] as const;
 
