@@ -6,10 +6,11 @@
 import { isReserved } from '../../protocol/index.js';
 import { explain } from '../../protocol/data/explain.js';
 import { SDK_VERSION } from '../../protocol/data/version.js';
+import { mustKnowOptions } from '../../protocol/data/known-options.js';
 import { must, mustBeRecord } from './bad-app.js';
 import { constraintsOf, NEEDS_CONSTRAINTS } from './constraints.js';
 import type {
-  AccessRule, Constraint, MutationDefinition, RefusalPolicy, ServerRules,
+  AccessRule, AppDefinition, Constraint, MutationDefinition, RefusalPolicy, ServerRules,
 } from './definition.js';
 import type {
   App, ConstraintsOf, MutationOf, QueryOf, ReadTx, ReportOf, TableAmong,
@@ -100,6 +101,15 @@ export function defineApp<
   readonly presence: P; readonly reports: Reports<T, R>; readonly queries: Queries<T, Q>;
 } {
   must(typeof options === 'object' && options !== null, explain('defineApp takes an object'));
+  mustKnowOptions<typeof options | AppDefinition | { schemas?: M }>('defineApp', options, {
+    name: true, version: true, minVersion: true, tables: true, constraints: true, mutations: true,
+    needsServerRules: true, pureReads: true, presence: true, reports: true, queries: true,
+    files: { bytesMax: true, chunkBytes: 'internal' },
+    access: { from: true, right: true, keepOwnUpdatesDays: true },
+    // These come with an app that is spread into another one.
+    shapes: 'internal', definitions: 'internal', schemas: 'internal', Tx: 'internal',
+    constraintsByTable: 'internal', backendsSpace: 'internal', sdkVersion: 'internal',
+  }, 'bad-app');
   const { name, version, tables, mutations } = options;
   mustBeName(name, explain('the app'));
   mustBeVersion(version, explain('the app'));
@@ -215,6 +225,12 @@ function definitionOf(name: string, given: unknown): MutationDefinition {
   // reason: the compiler checked the types where the mutation was written. The lines below check
   // what is visible at run time.
   const definition = options as MutationDefinition;
+  mustKnowOptions(where, definition, {
+    description: true, args: true, version: true, upgrade: true, olderArgs: true, inverse: true,
+    ifNeededIsRefused: true, spaces: true, check: true, apply: true, alternatives: true,
+    merge: true, server: { authorize: true, check: true, after: true },
+    argsToKeep: 'internal', endsAccessTo: 'internal', text: 'internal', isBuiltIn: 'internal',
+  }, 'bad-app');
   must(typeof definition.apply === 'function', explain(() => `${where} has no apply function`));
   mustBeFunctions(definition, ['spaces', 'check', 'alternatives', 'merge', 'inverse'], where);
   const { ifNeededIsRefused: policy = 'keep' } = definition;

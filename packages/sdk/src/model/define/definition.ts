@@ -122,6 +122,8 @@ export interface MutationDefinition {
   readonly endsAccessTo?: (other: string, args: Value, home: string) => boolean;
   /** Only for `textMutation`: the table of its texts. @hidden */
   readonly text?: { readonly table: string };
+  /** Set by a feature on its own mutations. @hidden */
+  readonly isBuiltIn?: boolean;
   readonly check?: (tx: TxCore, args: Value, context: MutationContext) => Verdict;
   readonly apply: (tx: TxCore, args: Value, context: MutationContext) => void | Rejection;
   readonly alternatives?: (args: Value, context: MutationContext) => readonly Value[];

@@ -4,6 +4,7 @@
  */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { OxbowError, type Value } from '../../protocol/index.js';
+import { mustKnowOptions } from '../../protocol/data/known-options.js';
 import type { TxCore } from '../rows/tx.js';
 import type { AnySchema } from '../values/schema.js';
 import type { AppDefinition, ServerContext } from './definition.js';
@@ -97,16 +98,18 @@ export function query(options?: unknown): unknown {
 }
 
 function checked(options: unknown): () => unknown {
-  const given: Partial<Record<keyof QueryDefinition, unknown>> = Object(options);
+  const given: Partial<QueryDefinition> = Object(options);
+  mustKnowOptions('query', given, {
+    description: true, args: true, run: true, reduce: true, server: { authorize: true },
+  }, 'bad-app');
   const { args, run, reduce, description = '', server = {} } = given;
   const schema: Partial<StandardSchemaV1> = Object(args);
   must(typeof run === 'function', 'it needs the function run');
   must(reduce === undefined || typeof reduce === 'function', 'reduce must be a function');
   must(typeof description === 'string', 'description is not a string');
   must(args === undefined || typeof schema['~standard']?.validate === 'function', 'args must be a Standard Schema, such as one from Zod 3.24 or later');
-  const isRule = ([part, rule]: [string, unknown]): boolean =>
-    part === 'authorize' && typeof rule === 'function';
-  const isRules = typeof server === 'object' && server !== null && Object.entries(server).every(isRule);
+  const isRule = (rule: unknown): boolean => rule === undefined || typeof rule === 'function';
+  const isRules = typeof server === 'object' && server !== null && isRule(server.authorize);
   must(isRules, 'server may only have the function authorize');
   return () => options;
 }

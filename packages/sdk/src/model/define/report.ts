@@ -1,6 +1,7 @@
 /** `report()` defines a report: a MapReduce job over many spaces (docs/backend/reports.md). */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { OxbowError, type Value } from '../../protocol/index.js';
+import { mustKnowOptions } from '../../protocol/data/known-options.js';
 import type { TxCore } from '../rows/tx.js';
 import type { AnySchema } from '../values/schema.js';
 import type { AppDefinition } from './definition.js';
@@ -84,7 +85,9 @@ export function report(options?: unknown): unknown {
 }
 
 function checked(options: unknown): () => unknown {
-  const { args, map, reduce }: Partial<Record<keyof ReportDefinition, unknown>> = Object(options);
+  const given: Partial<ReportDefinition> = Object(options);
+  mustKnowOptions('report', given, { args: true, map: true, reduce: true }, 'bad-app');
+  const { args, map, reduce } = given;
   const schema: Partial<StandardSchemaV1> = Object(args);
   if (typeof map !== 'function' || typeof reduce !== 'function') {
     throw new OxbowError('bad-app', 'Cannot define the report: it needs the functions map and reduce.');

@@ -6,6 +6,7 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { OxbowError } from '../../protocol/index.js';
 import { explain } from '../../protocol/data/explain.js';
+import { mustKnowOptions } from '../../protocol/data/known-options.js';
 import { must } from './bad-app.js';
 import type { IndexFields, IndexPart, KeyField, NoIndexes, TableOf } from './inference.js';
 import type { Steps, StepsTo } from './step-types.js';
@@ -34,6 +35,10 @@ export class TableDefinition {
     must(!('constraints' in options), explain(
       "a table has no option `constraints`. Move its function to defineApp({ constraints: { tableName: … } })",
     ));
+    mustKnowOptions('table', options, {
+      schema: true, key: true, indexes: true, unique: true, references: true, migrate: true,
+      rewind: true, writer: 'internal', isBuiltIn: 'internal',
+    }, 'bad-app');
     this.writer = writer;
     this.key = options.key;
     this.indexes = options.indexes ?? {};
