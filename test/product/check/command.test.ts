@@ -43,6 +43,12 @@ test('an app that throws while it loads is refused with the file and line', asyn
   expect(await check()).toEqual(ends(1, /document is not defined\n.*mark\.ts:2:/));
 });
 
+test('an app whose index names a field that the schema lacks is refused', async () => {
+  const { edit, check } = checkedProject();
+  edit({ tables: "tag: table({ schema: Note, key: 'id', indexes: { byName: ['nmae'] } })" });
+  expect(await check('--update')).toEqual(ends(1, "The index 'byName' of table 'tag' names the field 'nmae'"));
+});
+
 test('git stops the merge of two branches that take the same version, and the later step gets the next one', async () => {
   const { root, file, edit, check } = checkedProject();
   const git = (...args: string[]) => spawnSync(

@@ -1,12 +1,14 @@
 /** `oxbow check` with the other schema libraries, and across an update of Zod. */
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
+import { defineApp, mutation, table } from '@oxbow/sdk';
 import type { Row } from '@oxbow/sdk/internal';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { rowToStore, Sources } from '../../../packages/sdk/src/model/rows/stored-values.js';
 import { unrecordedParts } from '../../../packages/server/src/cli/check/release-file.js';
 import { describeRelease } from '../../../packages/server/src/cli/check/release.js';
+import { mustHaveSoundSchemas } from '../../../packages/server/src/host/schema-mistakes.js';
 import { fetchedPackages } from '../install/fetched-packages.js';
 import { appWith, described, problemsBetween, recorded, testEdits, zodLibrary } from './edits.js';
 
@@ -42,6 +44,43 @@ describe('with Valibot, the comparison', () => {
     refined: text(v.maxLength(100), v.check(isFilled)), transformed80: text(v.maxLength(80), v.transform(lowercase)),
     states: v.picklist(['open', 'done']), onlyOpen: v.picklist(['open']), date: v.date(),
     parts: v.array(v.object({ n: v.pipe(v.number(), v.integer()) })), textParts: v.array(v.object({ n: v.string() })),
+  });
+});
+
+describe('the search for mistakes in schemas', () => {
+  const { type } = load('arktype');
+  const v = load('valibot');
+  const { toStandardJsonSchema } = load('@valibot/to-json-schema');
+  const old: typeof z = load('zod').z;
+  const withArgs = (args: z.ZodType) => (): void => mustHaveSoundSchemas(defineApp({
+    name: 'a', version: 1, tables: {}, mutations: { edit: mutation({ args, apply: () => undefined }) },
+  }));
+  const withIndex = (schema: z.ZodType<{ id: string; mail: string }>) => (): void => mustHaveSoundSchemas(defineApp({
+    name: 'a', version: 1, mutations: {}, tables: { user: table({ schema, key: 'id', indexes: { byMail: ['mail'] } }) },
+  }));
+
+  test('refuses partial() over a default in Zod 4.2', () => {
+    const Job = old.object({ done: old.boolean().default(false) });
+    expect(withArgs(Job.partial())).toThrow("'done'");
+    expect(withArgs(Job)).not.toThrow();
+  });
+
+  test('accepts the defaults of ArkType and Valibot', () => {
+    const Job = v.object({ done: v.optional(v.boolean(), false) });
+    expect(withArgs(toStandardJsonSchema(Job))).not.toThrow();
+    expect(withArgs(toStandardJsonSchema(v.partial(Job)))).not.toThrow();
+    expect(withArgs(type({ done: 'boolean = false' }))).not.toThrow();
+  });
+
+  test('refuses an index only if the schema can have no such field', () => {
+    const Strict = v.strictObject({ id: v.string(), at: v.date() });
+    const Closed = type({ '+': 'reject', id: 'string', at: 'Date' });
+    const addMail = (row: object): object => ({ ...row, mail: '' });
+    expect(withIndex(toStandardJsonSchema(Strict))).toThrow("'mail'");
+    expect(withIndex(Closed)).toThrow("'mail'");
+    expect(withIndex(toStandardJsonSchema(v.pipe(Strict, v.transform(addMail))))).not.toThrow();
+    expect(withIndex(Closed.pipe(addMail))).not.toThrow();
+    expect(withIndex(type({ id: 'string' }))).not.toThrow();
   });
 });
 
