@@ -25,6 +25,7 @@ import { noteSignOut } from './host/withdrawal.js';
 import { mustBeApp, sameValue, type AppDefinition } from './model/index.js';
 import { openReplica, type OpenOptions } from './open-replica.js';
 import { OxbowError } from './protocol/index.js';
+import { mustKnowOptions } from './protocol/data/known-options.js';
 import { newListeners } from './replica/primitives/listeners.js';
 import { server } from './server-transport.js';
 
@@ -103,6 +104,10 @@ const clients = new Map<string, unknown>();
  */
 export function defineClient<A extends AppDefinition>(options: ClientOptions<A>): Client<A> {
   mustBeOptions(options, 'defineClient({ app, url, tokenUrl })');
+  mustKnowOptions('defineClient', options, {
+    app: true, url: true, websocketOnly: true, tokenUrl: true, token: true, storage: true,
+    sync: true, name: true, dev: true, offline: true, fallbackToMemory: true, onReport: true,
+  });
   mustBeApp(options.app);
   for (const option of ['token', 'storage', 'sync'] as const) {
     if (options[option] === undefined || typeof options[option] === 'function') continue;
@@ -178,6 +183,7 @@ export class Client<A extends AppDefinition> {
    */
   signOut(user: string, options: { readonly discard?: boolean } = {}): Promise<SignOutResult> {
     return this.#inTurn(async () => {
+      mustKnowOptions('client.signOut', options, { discard: true });
       const login = this.#login?.user === user ? this.#login : undefined;
       const storage = await (login?.storage ?? this.#storageOf(user));
       let replica = login?.replica;
@@ -332,11 +338,12 @@ export class Client<A extends AppDefinition> {
 
   /** A replica that knows its user sends nothing on a link whose token names somebody else. */
   async #openReplica(user: string, storage: Storage): Promise<Replica<A>> {
-    const options = this.#options;
+    const {
+      url, websocketOnly, name: _name, token: _token, tokenUrl: _tokenUrl, ...options
+    } = this.#options;
     const sync = [...options.sync?.(user) ?? []];
     // An environment variable that is not set must not turn syncing off.
-    if ('url' in options) {
-      const { url, websocketOnly } = options;
+    if ('url' in this.#options) {
       sync.push(server(url ?? 'undefined', { ...this.#tokenOf(user), websocketOnly }));
     }
     if (storage && canShare(storage)) sync.push(tabs());

@@ -12,6 +12,7 @@ import type { Peers } from './features/peers/peers.js';
 import { loaded } from './host/on-demand.js';
 import type { IceServer } from './entries/peers.js';
 import { errorMessage, OxbowError } from './protocol/index.js';
+import { mustKnowOptions } from './protocol/data/known-options.js';
 
 export * from './index.js';
 export { file } from './drivers/storage/storage-file.js';
@@ -96,6 +97,9 @@ export interface NodePeersOptions {
  * ```
  */
 export function nodePeers(folder: string, options: NodePeersOptions = {}): Peers {
+  mustKnowOptions('nodePeers', options, {
+    port: true, host: true, addresses: true, iceServers: true,
+  });
   const { port, host, addresses, iceServers = [] } = options;
   return {
     kind: 'peers',

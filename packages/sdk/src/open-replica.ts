@@ -15,6 +15,7 @@ import type { Storage } from './drivers/storage/storage.js';
 import type { Transport } from './drivers/transport/transport.js';
 import { OxbowError } from './protocol/index.js';
 import { explain } from './protocol/data/explain.js';
+import { mustKnowOptions } from './protocol/data/known-options.js';
 import { Closing, throwIfAborted, type Waiting } from './host/closing.js';
 import { withdrawOnDeletion } from './host/withdrawal.js';
 import { loaded, loadedPart, sharedLoad, whenLoaded } from './host/on-demand.js';
@@ -109,6 +110,10 @@ export async function openReplica<A extends AppDefinition>(
   mustHaveBuiltIns();
   const usage = explain('openReplica({ app, storage, sync: [server(url)] })');
   mustBeOptions(options, usage);
+  mustKnowOptions('openReplica', options, {
+    app: true, storage: true, sync: true, user: true, dev: true, offline: true,
+    fallbackToMemory: true, onReport: true, signal: true, virtual: true,
+  });
   const { app, storage, sync = [], user, offline, fallbackToMemory, signal } = options;
   const { dev = isDevelopment() } = options;
   const { clock = systemClock, entropy = systemEntropy } = options.virtual ?? {};

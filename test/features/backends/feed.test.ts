@@ -91,9 +91,10 @@ async function connect({ user = 'boss', token, version = 1, hear = (frame) => fr
 
 /** Runs a feed that notes each change as a line. */
 async function follow(
-  options: Partial<FeedOptions> & Backend = {}, handler?: (change: CardChange, call: FeedCall) => unknown,
+  given: Partial<FeedOptions> & Backend = {}, handler?: (change: CardChange, call: FeedCall) => unknown,
 ) {
-  const { replica, reports } = await connect(options);
+  const { user, token, version, hear, browser, ...options } = given;
+  const { replica, reports } = await connect(given);
   const lines: string[] = [];
   const end = new AbortController();
   const running = feed(replica, {

@@ -17,7 +17,8 @@ import { app } from './cards-app.js';
 const ROUNDS = 40;
 const BALLAST_BYTES = 400_000;
 /** The machine may be busy. All calls share one signal, as they do in a service. */
-const waiting = { timeoutMs: 60_000, signal: new AbortController().signal };
+const { signal } = new AbortController();
+const waiting = { timeoutMs: 60_000, signal };
 
 /** A callback that keeps ballast in memory, and returns it. */
 function heavy(): () => number[] {
@@ -31,7 +32,7 @@ const callsOfReplica = (replica: Replica<typeof app>): Calls => ({
   runReport: () => runReport(replica, 'money', { ...waiting, spaces: 'team' }),
   goOffline: () => replica.goOffline(),
   goOnline: () => replica.goOnline(),
-  open: async () => (await replica.open('other', waiting)).close(),
+  open: async () => (await replica.open('other', { signal })).close(),
   across: async () => {
     const both = replica.across(['team', 'other']);
     const live = both.live(heavy());
@@ -62,8 +63,8 @@ const callsOfSpace = (space: Space<typeof app>): Calls => ({
   mutate: async () => {
     const receipt = space.mutate.put({ id: 'one', title: 'the same row' });
     const stop = receipt.subscribe(heavy());
-    await receipt.until('saved', waiting);
-    await receipt.until('committed', waiting);
+    await receipt.until('saved', { signal });
+    await receipt.until('committed', { signal });
     stop();
   },
   query: () => space.query(heavy()),
@@ -90,7 +91,7 @@ const callsOfSpace = (space: Space<typeof app>): Calls => ({
   files: async () => {
     const id = await files(space).add(Uint8Array.of(1, 2, 3));
     space.mutate.put({ id: 'photo', title: id });
-    await files(space).stored(id, waiting);
+    await files(space).stored(id, { signal });
     await files(space).blob(id, waiting);
   },
   watch: () => {
@@ -125,7 +126,7 @@ test('a replica does not grow if every public call is repeated', async () => {
     for (const call of [...Object.values(ofReplica), ...Object.values(ofSpace)]) {
       for (let round = from; round < from + rounds; round++) await call(round);
     }
-    await server.settle(waiting);
+    await server.settle({ timeoutMs: waiting.timeoutMs });
   }
   await repeat(0, 1);
   const before = measure();

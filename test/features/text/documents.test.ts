@@ -32,10 +32,11 @@ async function pair(doc: Node): Promise<[Person, Person]> {
   return [ann, bob];
 }
 
-async function editorOf({ text }: Pick<Person, 'text'>, options: RichTextOptions & { plugins?: Plugin[] } = {}) {
+async function editorOf({ text }: Pick<Person, 'text'>, given: RichTextOptions & { plugins?: Plugin[] } = {}) {
+  const { plugins = [], ...options } = given;
   // By default, a pause of half a second between two edits would begin a new step of undo.
   const undoing = history({ newGroupDelay: Infinity });
-  const state = EditorState.create({ schema, plugins: [undoing, proseMirrorText(text, options), ...options.plugins ?? []] });
+  const state = EditorState.create({ schema, plugins: [undoing, proseMirrorText(text, options), ...plugins] });
   const view = new EditorView(document.createElement('div'), { state, handleScrollToSelection: () => true });
   onTestFinished(() => view.destroy());
   await Promise.resolve();

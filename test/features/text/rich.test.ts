@@ -31,7 +31,8 @@ interface Writer extends Person {
 }
 
 async function writer(person: Person, own: { schema?: Schema; plugins?: Plugin[] } & RichTextOptions = {}): Promise<Writer> {
-  const state = EditorState.create({ schema: own.schema ?? schema, plugins: [history(), proseMirrorText(person.text, own), ...own.plugins ?? []] });
+  const { schema: ownSchema = schema, plugins = [], ...options } = own;
+  const state = EditorState.create({ schema: ownSchema, plugins: [history(), proseMirrorText(person.text, options), ...plugins] });
   const view = new EditorView(document.createElement('div'), { state });
   onTestFinished(() => view.destroy());
   await Promise.resolve();

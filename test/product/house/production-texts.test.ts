@@ -9,9 +9,9 @@ const MISTAKE = `import { defineApp } from '@oxbow/sdk';
 const TEXT = 'must be a positive integer';
 const PRODUCTION = { 'process.env.NODE_ENV': '"production"' };
 
-async function run(options: BuildOptions, globals = {}) {
+async function run(options: BuildOptions, globals = {}, contents = MISTAKE) {
   const { outputFiles = [] } = await build({
-    stdin: { contents: MISTAKE, resolveDir: fileURLToPath(new URL('.', import.meta.url)) },
+    stdin: { contents, resolveDir: fileURLToPath(new URL('.', import.meta.url)) },
     bundle: true, minify: true, write: false, logLevel: 'error', ...options,
   });
   const script = outputFiles.map(({ text }) => text).join('');
@@ -26,6 +26,13 @@ test.each([[[]], [['oxbow-source']]])('in production, the error keeps its code, 
   expect(error?.code).toBe('bad-app');
   expect(error?.message).toContain("'bad-app' in @oxbow/sdk/docs/errors.md");
   expect(error?.stack).toMatch(/\n\s+at /);
+});
+
+test('in production, an unknown option is refused without the search for the nearest name', async () => {
+  const misspelled = MISTAKE.replace('version: 0', 'version: 1, constraint: {}');
+  const { script, error } = await run({ define: PRODUCTION, conditions: ['oxbow-source'] }, {}, misspelled);
+  expect(error?.code).toBe('bad-app');
+  expect(script).not.toContain('nearest');
 });
 
 test.each<[string, BuildOptions, object]>([

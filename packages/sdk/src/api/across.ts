@@ -10,6 +10,7 @@ import type {
 } from '../model/index.js';
 import { OxbowError, type Value } from '../protocol/index.js';
 import { explain } from '../protocol/data/explain.js';
+import { mustKnowOptions } from '../protocol/data/known-options.js';
 import type { Waiting } from '../host/closing.js';
 import { Withdrawal } from '../host/withdrawal.js';
 import { Runner } from '../replica/log/runner.js';
@@ -175,8 +176,10 @@ export class Across<A extends AppDefinition> {
    *
    * Errors: `query-in-query`, `part-unavailable`, `live-closed`.
    */
-  query<R>(fn: (tx: AcrossTx<A>) => R, { view, isShared = false }: QueryOptions = {}): R {
+  query<R>(fn: (tx: AcrossTx<A>) => R, options: QueryOptions = {}): R {
     mustBeFunction(fn, explain('across.query((tx) => …)'));
+    mustKnowOptions('across.query', options, { view: true, isShared: 'internal' });
+    const { view, isShared = false } = options;
     this.#parts.runner.mustBeIdle('query');
     const run = this.#observe(fn, view, isShared);
     if (!run.ok) throw run.error;
@@ -195,8 +198,10 @@ export class Across<A extends AppDefinition> {
    *
    * Errors: `too-many-queries`.
    */
-  live<R>(fn: (tx: AcrossTx<A>) => R, { view = 'tentative' }: ViewOptions = {}): LiveQuery<R> {
+  live<R>(fn: (tx: AcrossTx<A>) => R, options: ViewOptions = {}): LiveQuery<R> {
     mustBeFunction(fn, explain('across.live((tx) => …)'));
+    mustKnowOptions('across.live', options, { view: true });
+    const { view = 'tentative' } = options;
     return this.#parts.lives.open(() => this.#observe(fn, view, true), view);
   }
 
@@ -212,6 +217,7 @@ export class Across<A extends AppDefinition> {
    * Errors: `row-missing`.
    */
   spaceOf<N extends TableName<A>>(table: N, key: KeyOf<A, N>, options?: ViewOptions): Space<A> {
+    mustKnowOptions('across.spaceOf', options, { view: true });
     const space = this.#spaces?.spaceOf(table, key, options?.view);
     if (space !== undefined) return space;
     throw new OxbowError(

@@ -4,6 +4,7 @@
  */
 import { sharedCopy } from '../model/values/working-copy.js';
 import type { UpdateId, Value } from '../protocol/index.js';
+import { mustKnowOptions } from '../protocol/data/known-options.js';
 import type { FinalOutcome } from '../replica/outcomes/conflict.js';
 import type { Stall } from '../replica/primitives/stall.js';
 import type { Receipt as Held, Stage } from '../replica/log/receipt.js';
@@ -137,7 +138,9 @@ export class Receipt {
    * await receipt.until('committed', { signal: AbortSignal.timeout(5_000) });
    * ```
    */
-  until(stage: Stage, { signal }: Waiting = {}): Promise<FinalOutcome> {
+  until(stage: Stage, waiting: Waiting = {}): Promise<FinalOutcome> {
+    mustKnowOptions('receipt.until', waiting, { signal: true });
+    const { signal } = waiting;
     const goal = STAGES.indexOf(stage);
     const hasCome = (): boolean => STAGES.indexOf(this.stage) >= goal;
     if (hasCome() && signal?.aborted !== true) return Promise.resolve(this.outcome);

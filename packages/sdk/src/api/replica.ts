@@ -4,6 +4,7 @@ import type { Clock } from '../drivers/clock.js';
 import { isSpaceId, OxbowError, type ReplicaId, type SpaceId } from '../protocol/index.js';
 import { explain } from '../protocol/data/explain.js';
 import * as limits from '../protocol/data/limits.js';
+import { mustKnowOptions } from '../protocol/data/known-options.js';
 import type { SpaceFacts, UnfinishedSpace } from '../replica/health.js';
 import type { SpaceReplica } from '../replica/space/space.js';
 import { Closing, closeUnsaved, type PastOptions, type Waiting } from '../host/closing.js';
@@ -151,6 +152,7 @@ export class Replica<A extends AppDefinition> {
   async open(name: string, waiting?: Waiting): Promise<Space<A>> {
     this.#closing.check();
     if (!isSpaceId(name)) throw badSpace(name);
+    mustKnowOptions('replica.open', waiting, { signal: true });
     const release = await this.#hold(name, 'app', waiting);
     const known = this.#spaces.get(name);
     const held = known ?? { space: this.#spaceOf(name, 'app'), opens: 0, release };
@@ -332,6 +334,7 @@ export class Replica<A extends AppDefinition> {
    */
   async sync(options: SyncOptions = {}): Promise<Synced> {
     mustBeOptions(options, explain('replica.sync({ timeoutMs })'));
+    mustKnowOptions('replica.sync', options, { timeoutMs: true, signal: true });
     this.#closing.check();
     this.#closing.writeDrafts();
     // An update may be decided while the code loads, and its rejection must still be returned.

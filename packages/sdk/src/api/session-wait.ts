@@ -13,6 +13,7 @@ import { reissuedUpTo } from '../replica/identity/reissued-up-to.js';
 import type { Waiting } from '../host/closing.js';
 import { withSpace, type LendingParts } from './lending.js';
 import { exactJson } from '../protocol/data/exact-json.js';
+import { mustKnowOptions } from '../protocol/data/known-options.js';
 
 /** The part of a space that the guarantees need. */
 export interface Covering extends Holding {
@@ -73,6 +74,7 @@ const ALL: readonly Guarantee[] =
 export async function waitForSeen(
   parts: SessionParts, token: string, options: WaitOptions,
 ): Promise<void> {
+  mustKnowOptions('session.waitFor', options, { timeoutMs: true, guarantees: true, signal: true });
   const { timeoutMs = 10_000, guarantees = ALL, signal } = options;
   await Promise.all(readToken(token).map(([space, seen]) =>
     withSpace(parts, space, { signal }, ({ replica }) =>

@@ -6,6 +6,7 @@ import { OxbowError } from '../protocol/index.js';
 import type { BundleHeader, SpaceId, Summary, UpdateId, Value } from '../protocol/index.js';
 import { explain } from '../protocol/data/explain.js';
 import { withCure } from '../protocol/data/with-cure.js';
+import { mustKnowOptions } from '../protocol/data/known-options.js';
 import type { ConflictRecord } from '../replica/outcomes/conflict.js';
 import type { LiveQuery } from '../replica/space/live.js';
 import type { SpaceRight } from '../replica/space/known-right.js';
@@ -156,6 +157,7 @@ export class Space<A extends AppDefinition> {
    */
   query<R>(fn: (tx: ReadTx<A>) => R, options?: QueryOptions): R {
     mustBeFunction(fn, explain('space.query((tx) => …)'));
+    mustKnowOptions('space.query', options, { view: true, isShared: 'internal' });
     return this.#parts.replica.query(fn, options);
   }
 
@@ -191,6 +193,7 @@ export class Space<A extends AppDefinition> {
     const usage = explain('space.read((tx) => …, { timeoutMs })');
     mustBeFunction(fn, usage);
     mustBeOptions(options, usage);
+    mustKnowOptions('space.read', options, { timeoutMs: true, signal: true });
     const { timeoutMs = 5_000 } = options;
     const { id: space, closing, clock, features } = this.#parts;
     return closing.race<R>((resolve, reject) => {
@@ -227,6 +230,7 @@ export class Space<A extends AppDefinition> {
    */
   live<R>(fn: (tx: ReadTx<A>) => R, options?: ViewOptions): LiveQuery<R> {
     mustBeFunction(fn, explain('space.live((tx) => …)'));
+    mustKnowOptions('space.live', options, { view: true });
     return this.#parts.replica.live(fn, options);
   }
 
@@ -332,6 +336,7 @@ export class Space<A extends AppDefinition> {
    * Errors: `bundle-too-large`, `bundle-unavailable`, `part-unavailable`, `replica-closed`.
    */
   async exportBundle(options: { readonly base?: Summary } = {}): Promise<Uint8Array<ArrayBuffer>> {
+    mustKnowOptions('space.exportBundle', options, { base: true });
     const { exportBundle } = await this.#parts.features.bundles();
     return exportBundle(this.#parts, options.base);
   }

@@ -3,11 +3,12 @@ import type { Replica } from '../api/replica.js';
 import type { Space } from '../api/space.js';
 import type { Form } from '../features/forms/define-form.js';
 import { openDraft, type Draft } from '../features/forms/draft.js';
-import type { RefusalOptions, Refusals } from '../features/forms/refusals.js';
+import { REFUSAL_OPTIONS, type RefusalOptions, type Refusals } from '../features/forms/refusals.js';
 import type { AppDefinition } from '../model/index.js';
 import { refusalsStore } from './refusals-store.js';
 import { storeSignal, type Get, type Signals } from './signals.js';
 import { NOTHING, type Store } from './store.js';
+import { mustKnowOptions } from '../protocol/data/known-options.js';
 
 export function draftSignal<A extends AppDefinition, Row, Values>(
   signals: Signals, getSpace: Get<Space<A> | undefined>, getId: Get<string>,
@@ -26,6 +27,7 @@ export function refusalsSignal<A extends AppDefinition>(
   signals: Signals, getReplica: Get<Replica<A> | undefined>, getSpace: Get<Space<A> | undefined>,
   options: RefusalOptions,
 ): Get<Refusals> {
+  mustKnowOptions('useRefusals', options, REFUSAL_OPTIONS);
   const replica = signals.derived(getReplica);
   return storeSignal(signals, getSpace, (space) =>
     refusalsStore(space && replica(), space, options));

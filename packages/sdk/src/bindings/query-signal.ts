@@ -3,6 +3,7 @@ import type { Replica } from '../api/replica.js';
 import type { QueryState } from '../features/queries/machine/live-query.js';
 import type { AppDefinition } from '../model/index.js';
 import type { Value } from '../protocol/index.js';
+import { mustKnowOptions } from '../protocol/data/known-options.js';
 import {
   checked, keyOf, listKeyOf, queryStore, ServedValue, shownState, type AnyQueryOptions,
   type QueryStore,
@@ -13,7 +14,12 @@ export function querySignal(
   signals: Signals, getReplica: Get<Replica<AppDefinition> | undefined>, name: string,
   getOptions: Get<AnyQueryOptions>,
 ): Get<QueryState<Value>> {
-  const [replica, options] = [signals.derived(getReplica), signals.derived(getOptions)];
+  const replica = signals.derived(getReplica);
+  const options = signals.derived(() => {
+    const given = getOptions();
+    mustKnowOptions('useQuery', given, { spaces: true, args: true, server: true });
+    return given;
+  });
   const args = keyed(signals, () => keyOf(options().args), () => options().args);
   const spaces = keyed(signals, () => listKeyOf(options().spaces), () => checked(options().spaces));
   const served = keyed(

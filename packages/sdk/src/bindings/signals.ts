@@ -23,6 +23,7 @@ import { newCopier } from './own-copy.js';
 import { afterLinger, askedFor, retain } from './shared-spaces.js';
 import { fileStore, presenceStore, type PresenceState, type ShownFile } from './state-stores.js';
 import { NOTHING, unlessClosed, type Store } from './store.js';
+import { mustKnowOptions } from '../protocol/data/known-options.js';
 
 export type Get<T> = () => T;
 export type OnCleanup = (cleanup: () => void) => void;
@@ -98,6 +99,7 @@ export function liveSignal<T, R>(
     track();
     const of = space();
     const options = { ...getOptions() };
+    mustKnowOptions('useLive', options, { view: true });
     if (of === undefined) return;
     const show = (tx: T): void => {
       try {
@@ -204,7 +206,11 @@ export function fileSignal<A extends AppDefinition>(
   getNaming: Get<FileNaming>,
 ): Get<ShownFile> {
   const files = signals.derived(getFiles);
-  const wanted = whileEqual(signals, () => ({ ...getNaming(), id: getId() }));
+  const wanted = whileEqual(signals, () => {
+    const naming = getNaming();
+    mustKnowOptions('useFile', naming, { type: true, name: true });
+    return { ...naming, id: getId() };
+  });
   const state = storeSignal(signals, files, (of) => fileStore(of, of && wanted()?.id));
   const none: Omit<ShownFile, 'state'> = { url: undefined, error: undefined };
   const found = signals.cell(none);

@@ -6,6 +6,7 @@ import type { Storage } from '../drivers/storage/storage.js';
 import { openPeers } from '../features/peers/open-peers.js';
 import type { Peers } from '../features/peers/peers.js';
 import { OxbowError } from '../protocol/index.js';
+import { mustKnowOptions } from '../protocol/data/known-options.js';
 
 export type { KeyStore, ReplicaKey } from '../features/peers/drivers/replica-keys.js';
 export type { ConnectedPeers } from '../api/connected-peers.js';
@@ -60,7 +61,9 @@ export interface PeersOptions {
  * const invitation = await replica.peers.invite();
  * ```
  */
-export function peers({ iceServers = [], connection, keys: given }: PeersOptions = {}): Peers {
+export function peers(options: PeersOptions = {}): Peers {
+  mustKnowOptions('peers', options, { iceServers: true, connection: true, keys: true });
+  const { iceServers = [], connection, keys: given } = options;
   return {
     kind: 'peers',
     open: (storage, report, entropy) => openPeers(async () => ({

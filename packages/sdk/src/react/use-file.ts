@@ -5,6 +5,7 @@ import type { Files } from '../entries/files.js';
 import type { AppDefinition } from '../model/index.js';
 import { fileStore, type ShownFile } from '../bindings/state-stores.js';
 import { useStore } from './use-store.js';
+import { mustKnowOptions } from '../protocol/data/known-options.js';
 
 /**
  * Returns a URL for an attached file as soon as one is available, and releases it when the
@@ -18,8 +19,10 @@ import { useStore } from './use-store.js';
  */
 export function useFile<A extends AppDefinition>(
   files: Files<A> | undefined, id: string | null | undefined,
-  { type, name }: { readonly type?: string | undefined; readonly name?: string | undefined } = {},
+  options: { readonly type?: string | undefined; readonly name?: string | undefined } = {},
 ): ShownFile {
+  mustKnowOptions('useFile', options, { type: true, name: true });
+  const { type, name } = options;
   const state = useStore(useMemo(() => fileStore(files, id), [files, id]));
   const wanted = useMemo(() => ({ files, id, type, name }), [files, id, type, name]);
   const [found, setFound] = useState<{ of: object; url: string | undefined; error?: unknown }>();

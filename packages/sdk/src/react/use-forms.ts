@@ -6,9 +6,10 @@ import { noRefusals, refusalsStore } from '../bindings/refusals-store.js';
 import { NOTHING, type Store } from '../bindings/store.js';
 import type { Form } from '../features/forms/define-form.js';
 import { openDraft, type Draft } from '../features/forms/draft.js';
-import type { RefusalOptions, Refusals } from '../features/forms/refusals.js';
+import { REFUSAL_OPTIONS, type RefusalOptions, type Refusals } from '../features/forms/refusals.js';
 import type { AppDefinition } from '../model/index.js';
 import { useOpened, type Opening } from './opened.js';
+import { mustKnowOptions } from '../protocol/data/known-options.js';
 
 /**
  * Returns the state of a form for the row with this ID, or undefined without a space. The typing
@@ -57,6 +58,7 @@ export function useDraft<A extends AppDefinition, Row, Values>(
 export function useRefusals<A extends AppDefinition>(
   replica: Opening<Replica<A>>, space: Opening<Space<A>>, options: RefusalOptions = {},
 ): Refusals {
+  mustKnowOptions('useRefusals', options, REFUSAL_OPTIONS);
   const { forms, finalCodes } = options;
   const openReplica = useOpened(replica);
   const openSpace = useOpened(space);

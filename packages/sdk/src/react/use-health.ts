@@ -6,6 +6,7 @@ import { sameValue } from '../model/index.js';
 import { useOpened, type Opening } from './opened.js';
 import { NOTHING, type Store } from '../bindings/store.js';
 import { useStore, type ServerValue } from './use-store.js';
+import { mustKnowOptions } from '../protocol/data/known-options.js';
 
 /**
  * Returns the health of a replica or a space, or undefined while `of` is undefined. Pass `select`
@@ -28,6 +29,7 @@ export function useHealth<H extends ReplicaHealth>(
   of: Opening<Watched<H>>, select?: (health: HealthState<H>) => unknown,
   options?: ServerValue<unknown>,
 ): unknown {
+  mustKnowOptions('useHealth', options, { server: true });
   const health = useOpened(of)?.health;
   const store = useMemo(() => (health === undefined ? NOTHING : healthStore(health)), [health]);
   const selected = useMemo((): Store<unknown> => ({

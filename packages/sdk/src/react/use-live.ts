@@ -8,6 +8,7 @@ import { LiveStore, type Kept, type Queried } from '../bindings/live-store.js';
 import { useOpened, type Opening } from './opened.js';
 import { NOTHING, untilWithdrawn, type Store } from '../bindings/store.js';
 import { useStore, type ServerValue } from './use-store.js';
+import { mustKnowOptions } from '../protocol/data/known-options.js';
 
 /** The options of {@link useLive}. */
 export interface LiveOptions<R> extends ServerValue<R> {
@@ -70,6 +71,7 @@ export function useLive<T, R>(
   deps?: readonly unknown[],
   options: LiveOptions<R> = {},
 ): R | undefined {
+  mustKnowOptions('useLive', options, { view: true, server: true });
   const opened = useOpened(space);
   const { view = 'tentative', ...server } = options;
   const kept = useMemo((): Kept<R> => ({}), [opened, view, ...deps ?? []]);

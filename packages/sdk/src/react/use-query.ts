@@ -11,6 +11,7 @@ import type { WithQueryArgs } from '../features/queries/query-call.js';
 import type { AppDefinition } from '../model/index.js';
 import type { QueryArgs, QueryName, QueryValue } from '../model/define/query.js';
 import type { Value } from '../protocol/index.js';
+import { mustKnowOptions } from '../protocol/data/known-options.js';
 import { useOpened, type Opening } from './opened.js';
 import { useLayoutEffectInBrowser } from './use-store.js';
 
@@ -38,6 +39,7 @@ export function useQuery<A extends AppDefinition, N extends QueryName<A>>(
 export function useQuery(
   replica: Opening<Replica<AppDefinition>>, name: string, options: AnyQueryOptions,
 ): QueryState<Value> {
+  mustKnowOptions('useQuery', options, { spaces: true, args: true, server: true });
   const opened = useOpened(replica);
   const { args } = options;
   const spaces = useMemo(() => checked(options.spaces), [listKeyOf(options.spaces)]);

@@ -6,6 +6,8 @@ import { openText } from '../entries/text.js';
 import type { CursorOptions, OpenTextOptions, SharedText, TextMutationName } from '../entries/text.js';
 import { useOpened, type Opening } from './opened.js';
 import { NOTHING, unlessClosed } from '../bindings/store.js';
+import { mustKnowOptions } from '../protocol/data/known-options.js';
+import { TEXT_OPTIONS } from '../features/text/open-text.js';
 
 /**
  * Opens a text while the component is mounted, and closes it afterwards. The result is undefined
@@ -22,6 +24,7 @@ export function useText<A extends AppDefinition>(
   opening: Opening<Space<A>>, mutation: TextMutationName<A>, id: string,
   options: OpenTextOptions<A> = {},
 ): SharedText | undefined {
+  mustKnowOptions('useText', options, TEXT_OPTIONS);
   const space = useOpened(opening);
   const { cursors } = options;
   const given = typeof cursors === 'object' ? Object.keys(cursors).join() : Boolean(cursors);

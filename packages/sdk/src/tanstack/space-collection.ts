@@ -13,6 +13,7 @@ import type {
   AcrossTx, App, AppDefinition, KeyOf, ReadTx, RowOf, TableName, TableOf,
 } from '../model/index.js';
 import { OxbowError } from '../protocol/index.js';
+import { mustKnowOptions } from '../protocol/data/known-options.js';
 import type { Across } from '../api/across.js';
 import type { SpaceHealth } from '../api/health.js';
 import { INSIDES } from '../api/insides.js';
@@ -150,6 +151,10 @@ export function spaceCollection<
 >(
   options: Omit<Options<A, R, K>, 'getKey'> & { readonly getKey?: (row: R) => K },
 ): SpaceCollectionConfig<R, K> {
+  mustKnowOptions('spaceCollection', options, {
+    space: true, table: true, query: true, getKey: true, id: true, view: true, until: true,
+    spaceOf: true, insert: true, update: true, delete: true,
+  });
   const { id, getKey = keyOfTable<A, R, K>(options), insert, update, delete: remove } = options;
   const shown = new ShownSpace({ ...options, getKey });
   return {

@@ -4,7 +4,9 @@
  * deterministic in a way that the guard cannot see, such as a counter in its module.
  */
 import { OxbowError, type ReadTx } from '@oxbow/sdk';
-import { type AppDefinition, type ArgsOf, type MutationName } from '@oxbow/sdk/internal';
+import {
+  mustKnowOptions, type AppDefinition, type ArgsOf, type MutationName,
+} from '@oxbow/sdk/internal';
 import type * as FastCheck from 'fast-check';
 import { play, type Invariant, type Played, type Scenario, type Step } from './history.js';
 import { TextEdits } from './text-edits.js';
@@ -155,6 +157,10 @@ function mustBeUsable<A extends AppDefinition>(options: FuzzOptions<A>): void {
   const refuse = (problem: string): never => {
     throw new OxbowError('bad-argument', `${problem} Write: fuzz({ app, spaces: { team: { add: fc.record({ … }) } }, invariant }).`);
   };
+  mustKnowOptions('fuzz', options, {
+    app: true, spaces: true, invariant: true, users: true, setup: true, seed: true, runs: true,
+    steps: true, rights: true, claims: true,
+  });
   mustBeWholeApp(options?.app);
   mustHaveSoundSchemas(options.app);
   const { app, spaces, invariant, users, runs = 1, steps = 1 } = options;

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { removePath } from '@oxbow/sdk/internal/disk';
 import type { AppDefinition } from '@oxbow/sdk/internal';
 import { memory, openReplica, OxbowError, server, type Replica } from '@oxbow/sdk/node';
+import { mustKnowOptions } from '@oxbow/sdk/internal';
 import { createLogger } from '../drivers/process/log.js';
 import { createNode } from '../host/create-server.js';
 import type { OxbowServer, ServerOptions } from '../host/server-options.js';
@@ -64,6 +65,9 @@ export async function testServer<A extends AppDefinition>(
   if (typeof options?.rights !== 'function') {
     throw new OxbowError('bad-argument', "Say what each user's token allows: testServer({ app, rights: (user) => ({ team: 'rw' }) }).");
   }
+  mustKnowOptions('testServer', options, {
+    app: true, rights: true, claims: true, limits: true, logger: true,
+  });
   const { app, limits = {}, logger = createLogger({ level: 'error' }) } = options;
   const backendToken = randomUUID();
   const { node, url, data } = await listen({
@@ -79,6 +83,7 @@ export async function testServer<A extends AppDefinition>(
   let closed: Promise<void> | undefined;
 
   async function open(user: string, token: string, given?: DeviceOptions<A>): Promise<Replica<A>> {
+    mustKnowOptions('device', given, { app: true, storage: true, offline: true, onReport: true });
     if (closed) throw new OxbowError('server-stopping', 'This test server is closed. Start another one.');
     const replica = await openReplica({
       app, storage: memory(), dev: true, ...given, user, sync: [server(url, { token })],
@@ -101,7 +106,10 @@ export async function testServer<A extends AppDefinition>(
     backendToken,
     device: (user, given) => open(user, tokenOf(user), given),
     backend: () => open(BACKEND, BACKEND),
-    settle: ({ timeoutMs = 10_000 } = {}) => settle(replicas, timeoutMs),
+    async settle(waiting) {
+      mustKnowOptions('settle', waiting, { timeoutMs: true });
+      await settle(replicas, waiting?.timeoutMs ?? 10_000);
+    },
     reauthorize: (user) => node.reauthorize(user),
     close: () => closed ??= close(),
   };

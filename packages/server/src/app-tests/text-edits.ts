@@ -5,6 +5,7 @@
 import { OxbowError, type Receipt, type Space } from '@oxbow/sdk';
 import type { AppDefinition } from '@oxbow/sdk/internal';
 import { openText, type TextMutationName } from '@oxbow/sdk/text';
+import { mustKnowOptions } from '@oxbow/sdk/internal';
 import type * as FastCheck from 'fast-check';
 
 /** The options of {@link textEdits}. */
@@ -49,6 +50,7 @@ export class TextEdits {
  * ```
  */
 export function textEdits(options: TextEditsOptions): TextEdits {
+  mustKnowOptions('textEdits', options, { ids: true, words: true });
   const { ids, words = [] }: Partial<TextEditsOptions> = Object(options);
   const areTexts = (list: unknown): boolean =>
     Array.isArray(list) && list.every((one) => typeof one === 'string');

@@ -7,7 +7,9 @@
  * handles all messages that have arrived together. A slot is an entry of the replicated log; it
  * contains all commits of one turn. A slot is chosen when a majority of the servers has it on disk.
  */
-import { checkLimits, invariant, limits as protocolLimits, OxbowError } from '@oxbow/sdk/internal';
+import {
+  checkLimits, invariant, limits as protocolLimits, mustKnowOptions, OxbowError, type OptionNames,
+} from '@oxbow/sdk/internal';
 import { BATCH_HEAD_CHARS, logLimits } from '../log/limits.js';
 import { INDEX_UNITS } from '../space/running/app-code.js';
 import { ROWS_SHARE } from '../space/store/space-size.js';
@@ -428,9 +430,9 @@ export function unreadBytesInAllFor(processBytes: number): number {
 export function resolveNodeLimits(
   given: Partial<NodeLimits> = {}, processBytes = PROCESS_BYTES_USUAL,
 ): NodeLimits {
-  for (const name of Object.keys(given)) {
-    if (!(name in nodeLimits)) throw unusable(name, 'there is no such limit');
-  }
+  const names = Object.fromEntries(Object.keys(nodeLimits).map((name) => [name, true]));
+  // reason: `nodeLimits` has every limit.
+  mustKnowOptions('`limits`', given, names as OptionNames<NodeLimits>, 'config-invalid');
   const room = roomForSpaces(processBytes);
   // The newest commits of the spaces take memory in addition to their rows.
   const keptCharsInAllMax = Math.min(nodeLimits.keptCharsInAllMax, room.spacesBytesMax / 4);

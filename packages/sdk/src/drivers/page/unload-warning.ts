@@ -3,6 +3,7 @@
  * there are some. A page that always listens cannot go into the back/forward cache, and would ask
  * its user for no reason.
  */
+import { mustKnowOptions } from '../../protocol/data/known-options.js';
 
 /** The part of a replica's health that {@link warnBeforeUnload} reads. */
 export interface UnsavedHealth {
@@ -37,6 +38,7 @@ export interface UnloadWarning {
 export function warnBeforeUnload(
   replica: { readonly health: UnsavedHealth }, options: UnloadWarning = {},
 ): () => void {
+  mustKnowOptions('warnBeforeUnload', options, { while: true });
   if (typeof document === 'undefined') return () => undefined;
   const { health } = replica;
   const ofInterest = options.while ?? 'unsaved';

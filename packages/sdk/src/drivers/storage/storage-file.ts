@@ -8,6 +8,7 @@ import { dirname, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type * as Lmdb from 'lmdb';
 import { OxbowError } from '../../protocol/index.js';
+import { mustKnowOptions } from '../../protocol/data/known-options.js';
 import {
   ensureFolder, isDiskFull, PageFile, removePath, syncFile, syncFolder,
 } from '../disk/index.js';
@@ -65,6 +66,7 @@ const LOCK_RETRY_MS = 25;
  * ```
  */
 export function file(path: string, options: FileOptions = {}): Storage {
+  mustKnowOptions('file', options, { durability: true, waitForLock: true });
   return new FileStorage(resolve(path), options);
 }
 

@@ -5,6 +5,7 @@
  */
 import type { Clock } from '../clock.js';
 import type { Link, LinkEvents, Transport } from './transport.js';
+import { mustKnowOptions } from '../../protocol/data/known-options.js';
 
 /** The options of {@link memoryTransport}. */
 export interface MemoryTransportOptions {
@@ -23,6 +24,9 @@ export interface MemoryTransportOptions {
 
 /** Creates a transport whose two ends are in the same process, without a network. */
 export function memoryTransport(options: MemoryTransportOptions): Transport {
+  mustKnowOptions('memoryTransport', options, {
+    name: true, clock: true, accept: true, token: true,
+  });
   const { clock, token } = options;
   const transport: Transport = {
     name: options.name ?? 'memory',

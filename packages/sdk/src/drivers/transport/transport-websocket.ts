@@ -9,6 +9,7 @@ import { explain } from '../../protocol/data/explain.js';
 import { withCure } from '../../protocol/data/with-cure.js';
 import * as limits from '../../protocol/data/limits.js';
 import { DEFLATE_PAST, QUIET, SLICES } from '../../protocol/wire/message.js';
+import { mustKnowOptions } from '../../protocol/data/known-options.js';
 import { isReactNative } from '../react-native.js';
 import { systemClock } from '../system-clock.js';
 import { withFallback, type Connect, type ConnectOverHttp } from './fallback.js';
@@ -85,6 +86,9 @@ export function socketTransport(
   urls: string | readonly string[], options: TransportOptions, open: OpenSocket,
   newReader?: () => ReadBinary,
 ): Transport {
+  mustKnowOptions('server', options, {
+    token: true, name: true, preferFirst: true, websocketOnly: true, loadHttp: 'internal',
+  });
   // `String` turns an environment variable that is not set into the text 'undefined', which is then
   // refused as an address.
   const addresses = mustBeSome([urls].flat().map(String));

@@ -9,6 +9,7 @@ import { applyTypes } from '../../protocol/data/typed-json.js';
 import { OWN_ANSWER_HEADER } from '../../protocol/wire/own-answer.js';
 import type { WithQueryArgs } from '../queries/query-call.js';
 import { exactJson } from '../../protocol/data/exact-json.js';
+import { mustKnowOptions } from '../../protocol/data/known-options.js';
 
 /** The options of {@link httpQuery}. */
 export interface HttpQueryOptions {
@@ -49,6 +50,9 @@ export function httpQuery<A extends AppDefinition, N extends QueryName<A>>(
 export async function httpQuery(
   app: AppDefinition, name: string, options: HttpQueryOptions & { readonly args?: Value },
 ): Promise<Value> {
+  mustKnowOptions('httpQuery', options, {
+    origin: true, token: true, spaces: true, args: true, at: true, signal: true,
+  });
   const { origin, token, spaces, args, at, signal = null } = options;
   const url = `${origin.replace(/^ws/, 'http').replace(/(\/sync)?\/?$/, '')}/sync/query/${encodeURIComponent(name)}`;
   const unavailable = (cause: unknown): OxbowError => new OxbowError(

@@ -12,6 +12,7 @@ import type { AppDefinition } from '../../model/index.js';
 import type { OwnInFile, SignedPart } from '../peers/machine/signed-file.js';
 import { updatesIn } from '../../protocol/exchange/bundle.js';
 import { decodeUpdate, isForeign, OxbowError, updateKey, type SpaceId } from '../../protocol/index.js';
+import { mustKnowOptions } from '../../protocol/data/known-options.js';
 import { CarriedUpdate } from './carried-update.js';
 import type {
   CallParts, Imported, ImportOptions, LentSpace, UnsyncedFiles,
@@ -74,6 +75,9 @@ async function exportUnsynced<A extends AppDefinition>(
 async function importUnsynced<A extends AppDefinition>(
   parts: RescueParts<A>, bytes: Uint8Array, options: ImportOptions,
 ): Promise<Imported> {
+  mustKnowOptions('replica.importUnsynced', options, {
+    timeoutMs: true, onFailed: true, signedOnly: true, signal: true,
+  });
   const { app, user, spaces } = decodeUnsynced(bytes);
   if (app !== parts.app.name) {
     throw new OxbowError('bundle-other-app', `The file belongs to the app '${app}', not to '${parts.app.name}'.`);

@@ -12,6 +12,7 @@ import {
 } from '../../protocol/files/file-id.js';
 import { errorMessage, OxbowError, type FileId } from '../../protocol/index.js';
 import { safeType } from '../../protocol/files/routes.js';
+import { mustKnowOptions } from '../../protocol/data/known-options.js';
 import type { LiveQuery } from '../../replica/space/live.js';
 import { textOf } from './drivers/base64.js';
 import type { FileMachine, FileState } from './machine/file-machine.js';
@@ -73,6 +74,7 @@ export function files<A extends AppDefinition>(
 ): Files<A> {
   const usage = 'files(space, { cacheBytes: 500e6 })';
   mustBeOptions(options, usage);
+  mustKnowOptions('files', options, { cacheBytes: true });
   const { cacheBytes } = options;
   const insides: SpaceInsides<A> | undefined = Object(space)[INSIDES];
   if (insides === undefined || !((cacheBytes ?? 0) >= 0)) throw badArgument(usage);
@@ -108,6 +110,7 @@ export class Files<A extends AppDefinition = AppDefinition> {
    * `replica-closed`, or the signal's reason.
    */
   async add(content: Blob | Uint8Array | ArrayBuffer, waiting: Waiting = {}): Promise<string> {
+    mustKnowOptions('files.add', waiting, { signal: true });
     const { size, byteLength }: { size?: number; byteLength?: number } = Object(content);
     if ((size ?? byteLength) === undefined) throw badArgument('add(blob), or add(bytes)');
     const part = async (from: number, to: number): Promise<Bytes> => {
@@ -144,6 +147,7 @@ export class Files<A extends AppDefinition = AppDefinition> {
    * Errors: the same as for `add` and `bytes`.
    */
   async copyIn(id: string, options: ReadOptions = {}): Promise<void> {
+    mustKnowOptions('files.copyIn', options, { timeoutMs: true, signal: true });
     const [file, { timeoutMs = 5_000 }] = [checked(id), options];
     await this.#wait(options, (machine, done) =>
       machine.copyIn(this.#space.id, file, timeoutMs, done));
@@ -180,7 +184,10 @@ export class Files<A extends AppDefinition = AppDefinition> {
   async url(
     id: string, options: FileReadOptions & { readonly name?: string | undefined } = {},
   ): Promise<FileUrl> {
-    const { type, name, timeoutMs = 5_000 } = options;
+    mustKnowOptions('files.url', options, {
+      type: true, name: true, timeoutMs: true, signal: true,
+    });
+    const { type, name, timeoutMs = 5_000, signal } = options;
     // A video as a `data:` URL would use up the memory of a phone.
     const what = { id: checked(id), type, name, isRemote: isReactNative() };
     const remote = sizeOfFile(what.id) > BLOB_BYTES_MAX
@@ -188,10 +195,10 @@ export class Files<A extends AppDefinition = AppDefinition> {
         options, (machine, done) => machine.address(this.#space.id, what, timeoutMs, done));
     if (remote) return { ...remote, release: () => undefined };
     if (isReactNative()) {
-      const base64 = textOf(await this.bytes(id, options));
+      const base64 = textOf(await this.bytes(id, { timeoutMs, signal }));
       return { url: `data:${safeType(type)};base64,${base64}`, release: () => undefined };
     }
-    const url = URL.createObjectURL(await this.blob(id, options));
+    const url = URL.createObjectURL(await this.blob(id, { type, timeoutMs, signal }));
     return { url, release: () => URL.revokeObjectURL(url) };
   }
 
@@ -205,6 +212,7 @@ export class Files<A extends AppDefinition = AppDefinition> {
    * `forbidden`, `files-off`, `replica-closed`, or the signal's reason.
    */
   async bytes(id: string, options: ReadOptions = {}): Promise<Uint8Array<ArrayBuffer>> {
+    mustKnowOptions('files.bytes', options, { timeoutMs: true, signal: true });
     const next = this.#reader(id, options);
     // Any writer can put an ID with a huge size into a row, so memory is taken only for real bytes.
     let chunk = await next();
@@ -222,6 +230,7 @@ export class Files<A extends AppDefinition = AppDefinition> {
    * Errors: the same as for `bytes`, and `platform-unsupported` in React Native.
    */
   async blob(id: string, options: FileReadOptions = {}): Promise<Blob> {
+    mustKnowOptions('files.blob', options, { type: true, timeoutMs: true, signal: true });
     const next = this.#reader(id, options);
     // Browsers can move a `Blob` out of the memory, but no array.
     const parts: Blob[] = [];
@@ -234,6 +243,7 @@ export class Files<A extends AppDefinition = AppDefinition> {
    * `bytes`. The call throws `platform-unsupported` if there is no `ReadableStream`.
    */
   stream(id: string, options: ReadOptions = {}): ReadableStream<Uint8Array<ArrayBuffer>> {
+    mustKnowOptions('files.stream', options, { timeoutMs: true, signal: true });
     const next = this.#reader(id, options);
     if (typeof ReadableStream === 'undefined') throw cannotMake('ReadableStream');
     return new ReadableStream({
@@ -272,6 +282,7 @@ export class Files<A extends AppDefinition = AppDefinition> {
    * retried later. Other errors: `upload-cancelled`, `replica-closed`, or the signal's reason.
    */
   async stored(id: string, waiting: Waiting = {}): Promise<void> {
+    mustKnowOptions('files.stored', waiting, { signal: true });
     return this.#wait<void>(waiting, (_machine, done) => {
       const look = ({ server, error }: FileState): void => {
         if (server === 'stored') done({ ok: true, value: undefined });

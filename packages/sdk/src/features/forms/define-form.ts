@@ -3,6 +3,7 @@ import type { AppDefinition, ArgsOf, MutationName, ReadTx } from '../../model/in
 import { explain } from '../../protocol/data/explain.js';
 import { withCure } from '../../protocol/data/with-cure.js';
 import { OxbowError } from '../../protocol/index.js';
+import { mustKnowOptions } from '../../protocol/data/known-options.js';
 import type { FormShape } from './machine/typing.js';
 
 /**
@@ -62,6 +63,9 @@ export function defineForm<
   /** The fields that the user can change. Give each of them an input. */
   readonly fields: readonly Field[];
 }): Form<A, Row, Pick<FormFields<A, Edit, Create>, Field>> {
+  mustKnowOptions('defineForm', options, {
+    name: true, row: true, edit: true, create: true, fields: true,
+  });
   const { name, row, edit, create, fields } = options;
   const mutations = [edit, create].filter((mutation) => mutation !== undefined);
   if (mutations.length === 0 || mutations.some((mutation) => !app.definitions.has(mutation))) {

@@ -11,6 +11,7 @@ import { explain } from '../../protocol/data/explain.js';
 import { conflictsMax } from '../../protocol/data/limits.js';
 import { withCure } from '../../protocol/data/with-cure.js';
 import { OxbowError, updateKey } from '../../protocol/index.js';
+import { mustKnowOptions, type OptionNames } from '../../protocol/data/known-options.js';
 import { noteAs, notedAs, onNoted, tellOfNotes } from './drivers/noted-keys.js';
 import { isEditOfRow } from './machine/edits.js';
 import {
@@ -68,6 +69,8 @@ export interface RefusalOptions {
   readonly finalCodes?: readonly string[] | undefined;
 }
 
+export const REFUSAL_OPTIONS: OptionNames<RefusalOptions> = { forms: true, finalCodes: true };
+
 const RECOVERY_STALLS: readonly unknown[] = ['history-ahead', 'recovery-waits'];
 
 /**
@@ -85,6 +88,7 @@ export function watchRefusals<A extends AppDefinition>(
 export function watchRefusals(
   replica: Replica<AppDefinition>, space: Space<AppDefinition>, options: RefusalOptions = {},
 ): Watchable<Refusals> {
+  mustKnowOptions('watchRefusals', options, REFUSAL_OPTIONS);
   let last: { from: readonly unknown[]; refusals: Refusals } | undefined;
   let typed: { of: readonly Conflict[]; list: readonly RefusedTyping[] } | undefined;
 

@@ -15,6 +15,7 @@ import type { Page } from '../../host/page.js';
 import { promised } from '../../host/promised.js';
 import type { AppDefinition } from '../../model/index.js';
 import { OxbowError } from '../../protocol/index.js';
+import { mustKnowOptions } from '../../protocol/data/known-options.js';
 import { newListeners } from '../../replica/primitives/listeners.js';
 import { keepingForDeputy } from './machine/kept-for-deputy.js';
 import { descriptionOf } from '../peers/machine/invitation.js';
@@ -87,6 +88,7 @@ export class Group extends GroupTransport {
   constructor(name: string, options: GroupOptions) {
     super(name, systemClock);
     mustBeOptions(options, USAGE);
+    mustKnowOptions('group', options, { primary: true, storage: true });
     if (typeof options.primary !== 'function') throw new OxbowError('bad-argument', `Write ${USAGE}.`);
     this.#options = options;
   }
@@ -110,6 +112,7 @@ export class Group extends GroupTransport {
    */
   async found(options: { readonly user: string }): Promise<void> {
     mustBeOptions(options, "found({ user: 'ann' })");
+    mustKnowOptions('group.found', options, { user: true });
     await this.#do('found', options.user);
   }
 
@@ -121,6 +124,7 @@ export class Group extends GroupTransport {
    */
   async invite(options: InviteOptions): Promise<string> {
     mustBeOptions(options, "invite({ user: 'bob', spaces: { '*': 'rw' } })");
+    mustKnowOptions('group.invite', options, { user: true, spaces: true, validMs: true });
     const permit = await this.#do('invite', options);
     return invitationText(permit, await this.#opened.peers.invite());
   }
@@ -189,6 +193,7 @@ export class Group extends GroupTransport {
    */
   async takeOver(options: TakeOverOptions = {}): Promise<void> {
     mustBeOptions(options, 'takeOver({ force: true })');
+    mustKnowOptions('group.takeOver', options, { force: true });
     await this.#do('takeOver', options);
   }
 

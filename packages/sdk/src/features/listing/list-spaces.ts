@@ -13,6 +13,7 @@ import { isSpaceId, OxbowError } from '../../protocol/index.js';
 import {
   LISTED_NAMES_MAX, type ListAnswer, type ListQuestion,
 } from '../../protocol/wire/listing.js';
+import { mustKnowOptions } from '../../protocol/data/known-options.js';
 import { askForNames } from '../../replica/list-questions.js';
 
 const USAGE = "replica.spaces('team/*', { after: page.next, limit: 100 })";
@@ -23,6 +24,9 @@ export async function listSpaces<A extends AppDefinition>(
   parts: CallParts<A>, pattern: string, options: SpacesOptions = {},
 ): Promise<SpacesPage> {
   mustBeOptions(options, USAGE);
+  mustKnowOptions('replica.spaces', options, {
+    after: true, limit: true, timeoutMs: true, signal: true,
+  });
   const { after: cursor = '', limit = 100 } = options;
   if (!isSpaceId(pattern)) throw badArgument('the name of a space, or its start and *');
   if (!Number.isInteger(limit) || limit < 1 || limit > LISTED_NAMES_MAX) {

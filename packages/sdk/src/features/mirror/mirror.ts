@@ -8,6 +8,7 @@ import type { Replica } from '../../api/replica.js';
 import type { Space } from '../../api/space.js';
 import type { AppDefinition } from '../../model/index.js';
 import { OxbowError } from '../../protocol/index.js';
+import { mustKnowOptions } from '../../protocol/data/known-options.js';
 import { isLasting, mustBeWithin, untilClosed } from '../backend/backend-space.js';
 import { FEEDS } from '../backend/feed/delivery.js';
 import { observedFeed } from '../backend/feed/feed.js';
@@ -21,7 +22,9 @@ import { Database, type Pool } from './base/database.js';
 import { FeedWatch } from './write/feed-watch.js';
 import { isOutdatedSql, mustBeInstalled, outdated } from './base/install.js';
 import { HOME } from './base/mirrored.js';
-import { entriesOf, must, mustFitApp, schemaOf, type MirrorOptions } from './base/options.js';
+import {
+  entriesOf, MIRROR_OPTIONS, must, mustFitApp, schemaOf, type MirrorOptions,
+} from './base/options.js';
 import { fingerprintOf, LOOK_MS, repeat, sleep, type Run } from './base/run.js';
 import { TableStates } from './read/table-states.js';
 import { Trouble } from './base/status.js';
@@ -66,6 +69,7 @@ export async function mirror<A extends AppDefinition>(
   mustBeOptions(given, USAGE);
   // reason: the same options, without the names of the app's tables.
   const options = given as MirrorOptions;
+  mustKnowOptions('mirror', options, MIRROR_OPTIONS, 'bad-mirror');
   const { name, signal, leaseMs = LEASE_MS, obeysPolicies = false } = options;
   const app = replica?.[INSIDES]?.app;
   must(app !== undefined && typeof pool?.connect === 'function', `it needs a replica and a pool. Write: ${USAGE}`);

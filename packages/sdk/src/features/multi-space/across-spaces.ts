@@ -4,6 +4,7 @@
  */
 import type { AppDefinition, ReadTx, Rejection, SpacesTx, Tx } from '../../model/index.js';
 import { invariant, isSpaceId, OxbowError, type SpaceId } from '../../protocol/index.js';
+import { mustKnowOptions } from '../../protocol/data/known-options.js';
 import type { PastOptions } from '../../host/closing.js';
 import { badSpace } from '../../host/host-errors.js';
 import { askPast } from './machine/past-questions.js';
@@ -23,6 +24,7 @@ export async function read<A extends AppDefinition, R>(
   mustBeList(names, usage);
   mustBeFunction(fn, usage);
   mustBeOptions(options, usage);
+  mustKnowOptions('replica.read', options, { at: true, timeoutMs: true, signal: true });
   const { at, signal, timeoutMs = 5_000 } = options;
   const { page } = call;
   const parts = partsOf(call, names);
@@ -44,6 +46,7 @@ export async function transact<A extends AppDefinition, R>(
   const usage = "replica.transact(['a', 'b'], { id }, (tx) => …)";
   mustBeList(names, usage);
   mustBeOptions(options, usage);
+  mustKnowOptions('replica.transact', options, { id: true, timeoutMs: true, signal: true });
   mustBeTransactId(options.id);
   mustBeFunction(fn, usage);
   const { app, user, page } = call;

@@ -6,6 +6,7 @@ import type { Waiting } from '../../host/closing.js';
 import { badSpace } from '../../host/host-errors.js';
 import { sameValue, type AppDefinition } from '../../model/index.js';
 import { errorMessage, isSpaceId, OxbowError, type SpaceId } from '../../protocol/index.js';
+import { mustKnowOptions } from '../../protocol/data/known-options.js';
 import { newListeners } from '../../replica/primitives/listeners.js';
 import { Downloader, type OfflineProgress } from './downloader.js';
 import type { OfflineState } from './machine/download-plan.js';
@@ -72,6 +73,7 @@ export function keepOffline<A extends AppDefinition>(
   if (parts === undefined || !(Array.isArray(names) || isLive(names))) {
     throw new OxbowError('bad-argument', 'Call keepOffline(replica, names) with a list of names or a live query of one.');
   }
+  mustKnowOptions('keepOffline', options, { files: true });
   const { page, closing, report } = parts;
   closing.check();
   const live = isLive(names) ? names : undefined;
@@ -126,6 +128,7 @@ export function keepOffline<A extends AppDefinition>(
     subscribe: (fn) => listeners.add(fn),
     stateOf: (name) => (isSpaceId(name) ? downloader.stateOf(name) : undefined),
     whenCurrent: (waiting) => closing.race<OfflineProgress>((resolve, reject) => {
+      mustKnowOptions('whenCurrent', waiting, { signal: true });
       if (isStopped) throw stopped();
       waits.add(reject);
       const stopWaiting = page.ask(() => downloader.whenCurrent((result) => {

@@ -1,6 +1,7 @@
 /** The steps of a logout that are the same in every app with cached pages. */
 import type { UnsentWork } from '../stored-spaces/unsent-work.js';
 import { forgetPagesWith } from './page-store.js';
+import { mustKnowOptions } from '../../protocol/data/known-options.js';
 
 /** The options of {@link clearDevice}. By default, both show a dialog of the browser in English. */
 export interface ClearDeviceOptions {
@@ -38,6 +39,7 @@ export async function clearDevice(
   user: string,
   options: ClearDeviceOptions = {},
 ): Promise<boolean> {
+  mustKnowOptions('clearDevice', options, { confirmLoss: true, onError: true });
   const {
     confirmLoss = () => confirm('You may lose changes. Log out anyway?'),
     onError = (error) => alert(`Some of your data is still on this device. ${String(error)}`),

@@ -3,6 +3,7 @@
  * it. The code is in the fragment, which browsers don't send to the web server. Released apps make
  * and read these links, so the format must not change.
  */
+import { mustKnowOptions } from '../../protocol/data/known-options.js';
 
 const MARK = '#near=';
 
@@ -15,7 +16,9 @@ export interface PairingLink {
 }
 
 /** Returns the URL `page` with the code in its fragment, and the space in its parameter `space`. */
-export function pairingLink(page: string, { code, space }: PairingLink): string {
+export function pairingLink(page: string, link: PairingLink): string {
+  mustKnowOptions('pairingLink', link, { code: true, space: true });
+  const { code, space } = link;
   const url = new URL(page);
   url.hash = '';
   if (space !== undefined) url.searchParams.set('space', space);

@@ -8,6 +8,7 @@
  */
 import type { ConnectedPeers } from '../../api/connected-peers.js';
 import { errorMessage, OxbowError } from '../../protocol/index.js';
+import { mustKnowOptions } from '../../protocol/data/known-options.js';
 import { newListeners } from '../../replica/primitives/listeners.js';
 import type { InviteOptions } from '../group/admission.js';
 import type { Group } from '../group/group.js';
@@ -56,6 +57,10 @@ export interface PairingState {
  * Errors: `bad-argument`.
  */
 export function createPairing(options: PairingOptions): Pairing {
+  mustKnowOptions('createPairing', options, {
+    peers: true, group: true, space: true, page: true, member: { user: true, spaces: true,
+    validMs: true },
+  });
   if (options?.group === undefined && (options?.peers === undefined || options.member)) {
     throw new OxbowError('bad-argument', 'Write createPairing({ peers: replica.peers }), or createPairing({ group, member }) to invite someone to a group.');
   }

@@ -6,6 +6,7 @@ import type { AppDefinition } from '../../model/index.js';
 import type { QueryArgs, QueryName, QueryValue } from '../../model/define/query.js';
 import { reduceParts } from '../../model/run/named-query.js';
 import { OxbowError, type Value } from '../../protocol/index.js';
+import { mustKnowOptions } from '../../protocol/data/known-options.js';
 import { momentOf } from '../multi-space/past.js';
 import { FetchedQuery } from './machine/fetched-query.js';
 import { spacesNamed } from './machine/space-names.js';
@@ -62,6 +63,9 @@ export async function fetchQuery(
   options: FetchQueryOptions & { readonly args?: Value },
 ): Promise<FetchedResult<Value>> {
   const call = partsOf(replica, options, USAGE);
+  mustKnowOptions('fetchQuery', options, {
+    spaces: true, args: true, at: true, timeoutMs: true, signal: true,
+  });
   const { app, clock, closing } = call;
   const { timeoutMs = 10_000, signal } = options;
   if (typeof timeoutMs !== 'number' || !(timeoutMs >= 0)) {

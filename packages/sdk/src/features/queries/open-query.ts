@@ -6,6 +6,7 @@ import type { Replica } from '../../api/replica.js';
 import type { AppDefinition } from '../../model/index.js';
 import type { QueryArgs, QueryName, QueryValue } from '../../model/define/query.js';
 import { errorMessage, OxbowError, type Value } from '../../protocol/index.js';
+import { mustKnowOptions } from '../../protocol/data/known-options.js';
 import { LiveNamedQuery, type QueryState } from './machine/live-query.js';
 import { encodedArgs, partsOf, type WithQueryArgs } from './query-call.js';
 
@@ -56,6 +57,7 @@ export function openQuery(
   options: OpenQueryOptions & { readonly args?: Value },
 ): OpenedQuery<Value> {
   const parts = partsOf(replica, options, USAGE);
+  mustKnowOptions('openQuery', options, { spaces: true, args: true });
   const { app, report } = parts;
   const args = encodedArgs(app, name, options.args);
   const query = new LiveNamedQuery({ app, name, args, report });

@@ -3,6 +3,7 @@ import { webTabs, type TabDriver } from './tab-driver.js';
 import type { Storage } from '../../drivers/storage/storage.js';
 import type { AppDefinition } from '../../model/index.js';
 import { OxbowError } from '../../protocol/index.js';
+import { mustKnowOptions } from '../../protocol/data/known-options.js';
 import type { HostConfig } from '../../host/host-config.js';
 import type { ReplicaHost } from '../../host/replica-host.js';
 import { TabHost } from './tab-host.js';
@@ -47,6 +48,7 @@ export interface Tabs {
  * ```
  */
 export function tabs(options: TabsOptions = {}): Tabs {
+  mustKnowOptions('tabs', options, { driver: true });
   return {
     kind: 'tabs',
     markUnsaved,

@@ -4,6 +4,7 @@ import type { Receipt } from '../../api/receipt.js';
 import type { Space } from '../../api/space.js';
 import type { AppDefinition, ArgsOf, MutationName, PresenceOf } from '../../model/index.js';
 import { OxbowError } from '../../protocol/index.js';
+import { mustKnowOptions, type OptionNames } from '../../protocol/data/known-options.js';
 import { ChangedRows } from '../watch/machine/changed-rows.js';
 import type { CursorOptions, CursorParts } from './cursors.js';
 import type { TextDefinition } from './machine/definition.js';
@@ -29,6 +30,10 @@ export interface OpenTextOptions<A> {
   readonly session?: string;
 }
 
+export const TEXT_OPTIONS: OptionNames<OpenTextOptions<AppDefinition>> = {
+  cursors: { show: true, read: true, look: true }, onRest: true, session: 'internal',
+};
+
 /** The characters of a bunch's name. Eight of them have 48 random bits. */
 const DIGITS = '-0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ_abcdefghijklmnopqrstuvwxyz';
 
@@ -48,6 +53,7 @@ const DIGITS = '-0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ_abcdefghijklmnopqrstuvwxyz
 export function openText<A extends AppDefinition>(
   space: Space<A>, mutation: TextMutationName<A>, id: string, options: OpenTextOptions<A> = {},
 ): SharedText {
+  mustKnowOptions('openText', options, TEXT_OPTIONS);
   const name = String(mutation);
   const definition: TextDefinition | undefined =
     Object(space)[INSIDES]?.parts.app.definitions.get(name);

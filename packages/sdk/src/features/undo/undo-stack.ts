@@ -10,6 +10,7 @@ import type { Space, WriteListener } from '../../api/space.js';
 import type { AppDefinition } from '../../model/index.js';
 import { undoStackUpdatesMax } from '../../protocol/data/limits.js';
 import { OxbowError, type UpdateId } from '../../protocol/index.js';
+import { mustKnowOptions } from '../../protocol/data/known-options.js';
 import { newListeners, type Report } from '../../replica/primitives/listeners.js';
 import { Step, type StepOwner, type StepSpace } from './step.js';
 
@@ -70,6 +71,7 @@ const LASTING = /^(undo-rejected|undo-unknown|app-outdated|mutation-unknown)$/;
 export function undoStack<A extends AppDefinition, L = string>(
   of: Space<A> | Replica<A>, options: UndoOptions<L> = {},
 ): UndoStack<L> {
+  mustKnowOptions('undoStack', options, { limit: true, record: true, undo: true });
   const { limit = 100 } = options;
   if (Object(of)[INSIDES] === undefined || 'missing' in of || !(limit >= 1)) {
     throw new OxbowError('bad-argument', 'Write: undoStack(spaceOrReplica, { limit: 100 }).');

@@ -4,6 +4,7 @@ import { INSIDES } from '../../api/insides.js';
 import type { Space } from '../../api/space.js';
 import type { AppDefinition, KeyOf, Reader, RowOf, TableName } from '../../model/index.js';
 import { OxbowError } from '../../protocol/index.js';
+import { mustKnowOptions } from '../../protocol/data/known-options.js';
 import type { View } from '../../replica/space/live.js';
 import { ChangedRows, type Watch, type WatchedRows } from './machine/changed-rows.js';
 
@@ -45,8 +46,10 @@ export function watch<A extends AppDefinition, N extends TableName<A>>(
   space: Space<A> | Across<A>, table: N, options?: WatchOptions,
 ): Watch<RowOf<A, N>, KeyOf<A, N>>;
 export function watch<A extends AppDefinition>(
-  space: Space<A> | Across<A>, table: string, { view = 'tentative', startsWith }: WatchOptions = {},
+  space: Space<A> | Across<A>, table: string, options: WatchOptions = {},
 ): Watch<unknown, unknown> {
+  mustKnowOptions('watch', options, { view: true, startsWith: true });
+  const { view = 'tentative', startsWith } = options;
   if (Object(space)[INSIDES]?.parts === undefined || typeof (startsWith ?? '') !== 'string') {
     throw new OxbowError('bad-argument', "Write: watch(space, 'table', { view, startsWith }).");
   }

@@ -8,6 +8,7 @@ import type { FileMachine } from '../../features/files/machine/file-machine.js';
 import type { ConnectionView, LeaderTabView } from '../../features/tabs/leader-tab-view.js';
 import type { KeyText, SpaceId } from '../../protocol/index.js';
 import { OxbowError } from '../../protocol/index.js';
+import { mustKnowOptions } from '../../protocol/data/known-options.js';
 import type { SpaceFacts } from '../../replica/health.js';
 import { connectionsOf, isLeaderTab } from './connections.js';
 import { filesOf, type FileView } from './files.js';
@@ -129,6 +130,9 @@ export class Inspector {
 
   /** The rows, each with its committed and its tentative value. */
   rows(space: string, search?: RowSearch): FoundRows {
+    mustKnowOptions('inspector.rows', search, {
+      table: true, changedOnly: true, text: true, rowsMax: true,
+    });
     return rowsOf(this.#mustWatch(space).state, search);
   }
 
@@ -154,6 +158,7 @@ export class Inspector {
 
   /** The committed rows at that csn. Rows that have changed since then come first. */
   rowsAt(space: string, csn: number, search?: RowsThenSearch): RowsThen {
+    mustKnowOptions('inspector.rowsAt', search, { table: true, rowsMax: true });
     return rowsAt(this.#mustWatch(space).state, csn, search);
   }
 

@@ -17,6 +17,7 @@ import { storageTab } from './storage-tab.js';
 import { styles } from './styles.js';
 import { pick, type Tab } from './tab.js';
 import { updatesTab } from './updates-tab.js';
+import { mustKnowOptions } from '../../protocol/data/known-options.js';
 
 /** The options of {@link showInspector}. */
 export interface PanelOptions {
@@ -46,6 +47,7 @@ export interface Panel {
  * ```
  */
 export function showInspector(replica: Inspected, options: PanelOptions = {}): Panel {
+  mustKnowOptions('showInspector', options, { into: true, space: true, onClose: true });
   const inspector = inspect(replica);
   const host = el('section', { 'aria-label': 'Oxbow inspector', 'data-oxbow-inspector': true });
   const root = host.attachShadow({ mode: 'open' });

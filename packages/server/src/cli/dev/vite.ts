@@ -16,6 +16,7 @@ import { mountedRequest } from '../../host/mount.js';
 import type { OxbowServer } from '../../host/server-options.js';
 import { DevServer, type DevServerOptions } from './dev-server.js';
 import type { Mistake } from '../loading/mistake.js';
+import { mustKnowOptions } from '@oxbow/sdk/internal';
 
 /**
  * The options of the Vite plugin. Most are those of `createServer`. Without `auth`, the token
@@ -58,7 +59,12 @@ export interface OxbowPlugin extends Plugin {
  * });
  * ```
  */
-export function oxbow({ app, data = '.oxbow', port, ...options }: OxbowPluginOptions): OxbowPlugin {
+export function oxbow(given: OxbowPluginOptions): OxbowPlugin {
+  mustKnowOptions('oxbow', given, {
+    app: true, backend: true, data: true, port: true, auth: true, origins: true, logger: true,
+    peers: true, limits: true, adminToken: true, backendToken: true, auditLog: true, calls: true,
+  }, 'config-invalid');
+  const { app, data = '.oxbow', port, ...options } = given;
   // When Vite restarts, it configures the new server, closes the old one, and starts the new one.
   let vite: ViteDevServer | undefined;
   let running: DevServer | undefined;

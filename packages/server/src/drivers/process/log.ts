@@ -3,7 +3,7 @@
  * tokens or secrets to the logger. If one does by mistake, the list below hides them.
  */
 import { fstatSync } from 'node:fs';
-import { errorMessage } from '@oxbow/sdk/internal';
+import { errorMessage, mustKnowOptions } from '@oxbow/sdk/internal';
 import { pino, type DestinationStream } from 'pino';
 import type { LogLevel } from '../../clients/outputs.js';
 import { printable } from './printable.js';
@@ -31,6 +31,7 @@ export interface LoggerOptions {
 
 /** Makes a logger that writes one line of JSON for each event. */
 export function createLogger(options: LoggerOptions): Logger {
+  mustKnowOptions('createLogger', options, { level: true, write: true }, 'config-invalid');
   const { write } = options;
   const paths = SECRETS.flatMap((name) => [name, `*.${name}`]);
   const settings = {

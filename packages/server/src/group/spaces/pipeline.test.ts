@@ -225,7 +225,7 @@ describe('limits of a server', () => {
     [{ keptEntriesMax: Infinity }, /'keptEntriesMax': it must be a whole number/],
     // reason: an operator's file can contain values of the wrong type.
     [{ spacesMax: '9' as unknown as number }, /'spacesMax': it must be a whole number of at least 1, not 9/],
-    [{ linkMax: 5 } as Partial<NodeLimits>, /'linkMax': there is no such limit/],
+    [{ linkMax: 5 } as Partial<NodeLimits>, /no option `linkMax`.* is `linksMax`/],
   ];
   it.each(refusals)('that an operator has set are refused if they contradict others: %o', (given, why) => {
     expect(() => resolveNodeLimits(given)).toThrow(expect.objectContaining({

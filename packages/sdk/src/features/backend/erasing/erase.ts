@@ -1,5 +1,6 @@
 /** Does from code what `oxbow space delete` and `oxbow space forget-history` do. */
 import { errorMessage, isSpaceId, OxbowError } from '../../../protocol/index.js';
+import { mustKnowOptions, type OptionNames } from '../../../protocol/data/known-options.js';
 
 /** How a backend reaches the server's routes for operators. You can pass a `BackendContext`. */
 export interface ServerAccess {
@@ -9,6 +10,8 @@ export interface ServerAccess {
   readonly token: string;
   readonly signal?: AbortSignal | undefined;
 }
+
+export const ACCESS_OPTIONS: OptionNames<ServerAccess> = { url: true, token: true, signal: true };
 
 /**
  * Permanently deletes a space with its history and files, including the copies on devices. Once
@@ -23,7 +26,8 @@ export interface ServerAccess {
  * await deleteSpace({ url, token }, 'home/u7');
  * ```
  */
-export function deleteSpace(server: ServerAccess, space: string): Promise<void> {
+export async function deleteSpace(server: ServerAccess, space: string): Promise<void> {
+  mustKnowOptions('deleteSpace', server, ACCESS_OPTIONS);
   return erase(server, space, '');
 }
 
@@ -32,7 +36,8 @@ export function deleteSpace(server: ServerAccess, space: string): Promise<void> 
  *
  * Errors: the same as for `deleteSpace`.
  */
-export function forgetHistory(server: ServerAccess, space: string): Promise<void> {
+export async function forgetHistory(server: ServerAccess, space: string): Promise<void> {
+  mustKnowOptions('forgetHistory', server, ACCESS_OPTIONS);
   return erase(server, space, '&history');
 }
 

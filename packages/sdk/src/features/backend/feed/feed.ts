@@ -4,6 +4,7 @@ import { INSIDES } from '../../../api/insides.js';
 import type { Replica } from '../../../api/replica.js';
 import type { AppDefinition } from '../../../model/index.js';
 import { errorMessage, isSpaceId, OxbowError } from '../../../protocol/index.js';
+import { mustKnowOptions } from '../../../protocol/data/known-options.js';
 import { untilClosed } from '../backend-space.js';
 import { LEASE_MS, type Lease } from '../locks/candidate.js';
 import { lockOf, type Lock } from '../locks/lead.js';
@@ -81,10 +82,14 @@ const USAGE = "feed(replica, { name: 'search', spaces: 'team/*' }, async (change
  * });
  * ```
  */
-export function feed<A extends AppDefinition>(
+export async function feed<A extends AppDefinition>(
   replica: Replica<A>, options: FeedOptions,
   handler: (change: Change<A>, call: FeedCall) => unknown,
 ): Promise<void> {
+  mustKnowOptions('feed', options, {
+    name: true, spaces: true, onRestore: true, revision: true, atOnce: true, timeoutMs: true,
+    leaseMs: true, label: true, signal: true,
+  });
   return observedFeed(replica, options, handler, undefined);
 }
 

@@ -3,6 +3,7 @@ import { mustBeFunction, mustBeOptions } from '../../../api/arguments.js';
 import type { Space } from '../../../api/space.js';
 import type { AppDefinition } from '../../../model/index.js';
 import { errorMessage, OxbowError } from '../../../protocol/index.js';
+import { mustKnowOptions } from '../../../protocol/data/known-options.js';
 import { untilClosed } from '../backend-space.js';
 import { LEASE_MS } from '../locks/candidate.js';
 import { lockOf, type Lock } from '../locks/lead.js';
@@ -82,12 +83,17 @@ export async function work<A extends AppDefinition>(
   const usage = 'work(space, { kind: async (args, job) => … }, { atOnce })';
   mustBeOptions(handlers, usage);
   mustBeOptions(options, usage);
+  mustKnowOptions('work', options, {
+    atOnce: true, timeoutMs: true, attempts: true, pauseMs: true, schedules: true, leaseMs: true,
+    label: true, signal: true,
+  });
   const byKind = new Map(Object.entries(handlers));
   for (const handler of byKind.values()) mustBeFunction(handler, usage);
   const { atOnce = 8, timeoutMs = 60_000, attempts = 20, pauseMs = 1_000 } = options;
   const { leaseMs = LEASE_MS, label, schedules = {}, signal } = options;
   const timetables = Object.entries(schedules).map(([kind, schedule]) => {
     mustBeOptions(schedule, 'schedules: { kind: { cron, timeZone } }');
+    mustKnowOptions(`the schedule '${kind}'`, schedule, { cron: true, timeZone: true });
     if (byKind.has(kind)) return new Timetable(kind, schedule);
     throw new OxbowError('bad-schedule', `The schedule '${kind}' needs a handler of that name.`);
   });

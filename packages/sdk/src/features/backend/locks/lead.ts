@@ -4,6 +4,7 @@ import type { Space } from '../../../api/space.js';
 import { throwIfAborted } from '../../../host/closing.js';
 import type { AppDefinition } from '../../../model/index.js';
 import { errorMessage, OxbowError } from '../../../protocol/index.js';
+import { mustKnowOptions } from '../../../protocol/data/known-options.js';
 import { untilClosed } from '../backend-space.js';
 import { Candidate, LEASE_MS, type Lease } from './candidate.js';
 
@@ -53,6 +54,7 @@ export async function lead<A extends AppDefinition, R>(
 ): Promise<R> {
   const usage = 'lead(space, name, { leaseMs }, async (lock) => …)';
   mustBeOptions(options, usage);
+  mustKnowOptions('lead', options, { leaseMs: true, label: true, signal: true });
   mustBeFunction(fn, usage);
   const { leaseMs = LEASE_MS, label, signal } = options;
   throwIfAborted(signal);

@@ -7,6 +7,7 @@ import type { Waiting } from '../../../host/closing.js';
 import type { AppDefinition } from '../../../model/index.js';
 import type { ReportArgs, ReportName, ReportValue } from '../../../model/define/report.js';
 import { isSpaceId, OxbowError, type Value } from '../../../protocol/index.js';
+import { mustKnowOptions } from '../../../protocol/data/known-options.js';
 import { momentOf, timestampOf } from '../../multi-space/past.js';
 import { Reporter, type ReportProgress } from './reporter.js';
 
@@ -78,6 +79,9 @@ export async function runReport<A extends AppDefinition, N extends ReportName<A>
   replica: Replica<A>, name: N, options: RunReportOptions & WithReportArgs<ReportArgs<A, N>>,
 ): Promise<ReportResult<ReportValue<A, N>>> {
   const parts = partsOf(replica, options, "runReport(replica, name, { spaces: 'team/*', args })");
+  mustKnowOptions<RunReportOptions & { args?: unknown }>('runReport', options, {
+    spaces: true, args: true, at: true, onProgress: true, timeoutMs: true, signal: true,
+  });
   const { at = 'now', timeoutMs = 30_000 } = options;
   const atUs = at === 'now' ? undefined : momentOf(at);
   const reporter = reporterOf(parts, name, options);
@@ -109,6 +113,9 @@ export async function* liveReport<A extends AppDefinition, N extends ReportName<
   const usage = "liveReport(replica, name, { spaces: 'team/*', args })";
   const parts = partsOf(replica, options, usage);
   const { closing, clock } = parts;
+  mustKnowOptions<LiveReportOptions & { args?: unknown }>('liveReport', options, {
+    spaces: true, args: true, everyMs: true, onProgress: true, timeoutMs: true, signal: true,
+  });
   const { everyMs = 1_000, signal } = options;
   if (!isDuration(everyMs)) throw badArgument('0 or more as everyMs', usage);
   let changed = (): void => undefined;

@@ -3,6 +3,7 @@ import { v4 as uuid } from 'uuid';
 import type { Replica } from '../../../api/replica.js';
 import { reject, type AppDefinition } from '../../../model/index.js';
 import { OxbowError } from '../../../protocol/index.js';
+import { mustKnowOptions } from '../../../protocol/data/known-options.js';
 import { removeFromHome } from '../../workspaces/machine/homes.js';
 import { revokeAllOf } from '../../workspaces/machine/invitations.js';
 import { isLastManager, mustHaveManager, type Roles } from '../../workspaces/machine/roles.js';
@@ -34,11 +35,12 @@ export interface EraseUserOptions extends ServerAccess {
 export async function eraseUser<A extends AppDefinition>(
   replica: Replica<A>, user: string, options: EraseUserOptions,
 ): Promise<void> {
-  const backend = WorkspaceBackend.of(replica, options);
+  mustKnowOptions('eraseUser', options, { url: true, token: true, signal: true, roles: true });
+  const { roles, ...server } = { ...options };
+  const backend = WorkspaceBackend.of(replica, server);
   if (typeof user !== 'string' || user === '') {
     throw new OxbowError('bad-argument', 'Expected the id of a user, as in `sub` of a token.');
   }
-  const { roles } = options;
   mustHaveManager(roles);
   const home = homeSpace(user);
   const ids = await backend.replica.read([home], (tx) => {
@@ -58,10 +60,10 @@ export async function eraseUser<A extends AppDefinition>(
     await leave(backend, id, user, roles);
     const { workspace, members } = await backend.read(id);
     if (workspace?.isDeleted) await backend.eraseWorkspace(id, members);
-    else if (workspace !== undefined) await forgetHistory(options, workspaceSpace(id));
+    else if (workspace !== undefined) await forgetHistory(server, workspaceSpace(id));
   }
   // The home goes last, because another attempt would need its lists.
-  await deleteSpace(options, home);
+  await deleteSpace(server, home);
 }
 
 const isNeeded = (roles: Roles, members: readonly MemberRow<string>[], user: string): boolean =>

@@ -8,9 +8,10 @@ import type { AppDefinition } from '../../../model/index.js';
 import {
   homeSpace, isHomeSpace, isJoinableId, workspaceOf,
 } from '../../workspaces/machine/spaces.js';
-import type { ServerAccess } from '../erasing/erase.js';
+import { ACCESS_OPTIONS, type ServerAccess } from '../erasing/erase.js';
 import { observedFeed, type Change } from '../feed/feed.js';
 import { WorkspaceBackend, type WorkspacesApp } from './workspace-backend.js';
+import { mustKnowOptions } from '../../../protocol/data/known-options.js';
 
 /** The options of {@link maintainWorkspaces}. You can pass a `BackendContext`. */
 export type MaintainOptions = ServerAccess;
@@ -36,6 +37,7 @@ const TIMEOUT_MS = 3_600_000;
 export async function maintainWorkspaces<A extends AppDefinition>(
   replica: Replica<A>, options: MaintainOptions,
 ): Promise<void> {
+  mustKnowOptions('maintainWorkspaces', options, ACCESS_OPTIONS);
   const { signal } = options ?? {};
   const { replica: ofWorkspaces } = WorkspaceBackend.of(replica, options);
   await observedFeed(ofWorkspaces, {

@@ -4,10 +4,11 @@
  * values, and there is no cursor, so a transaction that commits late is simply found later.
  */
 import { OxbowError } from '../../../protocol/index.js';
+import { mustKnowOptions } from '../../../protocol/data/known-options.js';
 import {
   causeOf, dollarQuoted, isAboutTable, literal, LOCK_WAIT_MS, READ_FORMATS, rowsOf, type Queries,
 } from './database.js';
-import { readTablesOf, schemaOf, type InstallOptions } from './options.js';
+import { MIRROR_OPTIONS, readTablesOf, schemaOf, type InstallOptions } from './options.js';
 import { blindSpotSql, isSameBody, listOf, namesSql, spaceSql, triggersOf, type Trigger } from './triggers.js';
 
 /** With its pauses, the SQL tries for about ten seconds to get its locks. */
@@ -34,6 +35,8 @@ export const outdated = (schema: string): OxbowError => new OxbowError(
  * `drop schema mirror_NAME cascade` removes all of it. Errors: `bad-mirror`.
  */
 export function mirrorSql(options: InstallOptions): string {
+  // Programs pass the same object to `mirror`.
+  mustKnowOptions('mirrorSql', options, MIRROR_OPTIONS, 'bad-mirror');
   const schema = schemaOf(options?.name);
   const tables = readTablesOf(options);
   const triggers = tables.flatMap(([name, table]) => triggersOf(schema, name, table));

@@ -1,6 +1,7 @@
 /** The options of a mirror, and what can be checked about them without a database. */
 import type { AppDefinition, RowOf, TableName } from '../../../model/index.js';
 import { isSpaceId, OxbowError } from '../../../protocol/index.js';
+import { mustKnowOptions, type OptionNames } from '../../../protocol/data/known-options.js';
 import { MUTATION } from './mirrored.js';
 
 /** One step of a chain of foreign keys. The parent need not be mirrored itself. */
@@ -87,6 +88,11 @@ export interface MirrorOptions<A = unknown> {
   readonly signal?: AbortSignal | undefined;
 }
 
+export const MIRROR_OPTIONS: OptionNames<MirrorOptions> = {
+  name: true, spaces: true, read: true, write: true, obeysPolicies: true, compareEveryMs: true,
+  leaseMs: true, label: true, signal: true,
+};
+
 /** The options that decide what is installed in the database. */
 export interface InstallOptions {
   readonly name: string;
@@ -118,10 +124,18 @@ export function readTablesOf({ read }: InstallOptions): [string, ReadTable][] {
     must(
       isKey(one?.key) && [one.table, one.space, one.columns].every(isText),
       `\`read.${name}\` needs the texts table, key, space and columns`);
+    mustKnowOptions(`\`read.${name}\``, one, {
+      table: true, key: true, space: true, parents: true, columns: true,
+    }, 'bad-mirror');
     const { parents = [] } = one;
     must(
       Array.isArray(parents) && parents.length <= PARENTS_MAX && parents.every(isParent),
       `\`read.${name}.parents\` must be a list of up to ${PARENTS_MAX} entries, each with a table, and as many columns in foreignKey as in key`);
+    for (const parent of parents) {
+      mustKnowOptions<ParentTable>(`a parent of \`read.${name}\``, parent, {
+        foreignKey: true, table: true, key: true,
+      }, 'bad-mirror');
+    }
     must(parents.length === 0 || name.length <= 61, `the name '${name}' is too long for a table with \`parents\``);
     return [name, one];
   });
@@ -134,6 +148,9 @@ export function mustFitApp(options: MirrorOptions, { shapes, definitions }: AppD
   must(read.length + write.length > 0, 'it has no table in `read` or `write`');
   for (const [name, one] of write) {
     must(options.read?.[name] === undefined, `'${name}' is in both \`read\` and \`write\`. Choose one owner`);
+    mustKnowOptions(`\`write.${name}\``, one, {
+      table: true, key: true, spaceColumn: true, row: true,
+    }, 'bad-mirror');
     must(shapes.has(name), `the app has no table '${name}'. Correct \`write\``);
     must(shapes.get(name)?.writer === undefined, `'${name}' is in \`write\` and in mirrored({…}). Choose one owner`);
     must(

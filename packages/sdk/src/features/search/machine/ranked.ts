@@ -11,6 +11,7 @@ import { plainFormOf } from '../../../model/words/pairs.js';
 import { eachText } from '../../../model/words/texts.js';
 import { OxbowError } from '../../../protocol/index.js';
 import type { Row } from '../../../protocol/index.js';
+import { mustKnowOptions } from '../../../protocol/data/known-options.js';
 import { lookUp, type Candidate, type Found } from './candidates.js';
 import { isMatchOption, readTyped, type Term, type TypedText } from './typed-text.js';
 
@@ -62,6 +63,7 @@ export function ranked<R, P extends readonly unknown[]>(
 ): RankedRow<R>[];
 export function ranked(given: object, options?: RankedOptions<Row>): RankedRow<Row>[] {
   const scan: Scan = Object(given);
+  mustKnowOptions('ranked', options, { match: true, limit: true, where: true }, 'bad-query');
   const { match = 'all', limit = 20, where = () => true } = options ?? {};
   const search = scan.searched;
   if (search === undefined) {

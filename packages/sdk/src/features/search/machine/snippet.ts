@@ -3,6 +3,7 @@
  * pass finds the passage, and ends as soon as it has seen all typed words close together.
  */
 import { OxbowError } from '../../../protocol/index.js';
+import { mustKnowOptions } from '../../../protocol/data/known-options.js';
 import { Matcher, WordCursor, type Match } from './text-matches.js';
 import { isMatchOption, readTyped, type TypedText } from './typed-text.js';
 
@@ -43,6 +44,7 @@ const LOOK_BACK = 16;
 export function snippet(
   text: string | readonly string[] | null | undefined, typed: string, options?: SnippetOptions,
 ): SnippetPart[] {
+  mustKnowOptions('snippet', options, { match: true, chars: true, ellipsis: true });
   const { match = 'all', chars = 160, ellipsis = '…' } = options ?? {};
   const texts = [text ?? []].flat();
   const areTexts = [...texts, typed, ellipsis].every((one) => typeof one === 'string');

@@ -7,6 +7,7 @@ import type {
 import { table } from '../../../model/define/table.js';
 import type { ServerRulesOf } from '../../../model/define/inference.js';
 import { OxbowError } from '../../../protocol/index.js';
+import { mustKnowOptions } from '../../../protocol/data/known-options.js';
 import { applyOperation, firstRows, fits, type InitialText } from './apply.js';
 import { editSchema, type EditSchema, type TextEdit } from './edit.js';
 import { bunchOf, HEAD, idAt, isMarker, offsetOf, plainOf, prefixOf, sizeOf } from './rows.js';
@@ -66,6 +67,10 @@ export function textMutation<T>(): (options: TextOptions<T>) => MutationOf<T, Ed
     if (typeof name !== 'string' || typeof allow !== 'function' || 'check' in (server ?? {})) {
       throw new OxbowError('bad-app', 'textMutation takes `table` and `allow`, and no `server.check`.');
     }
+    mustKnowOptions('textMutation', text, {
+      table: true, allow: true, spaces: true, initial: true, server: { authorize: true,
+      after: true },
+    }, 'bad-app');
     const refusal = (
       tx: CheckTx<T>, id: string, context: MutationContext,
     ): Rejection | undefined => {

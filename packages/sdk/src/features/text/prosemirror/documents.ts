@@ -2,6 +2,7 @@
 import type { Node, Schema } from 'prosemirror-model';
 import { StepMap } from 'prosemirror-transform';
 import { OxbowError } from '../../../protocol/index.js';
+import { mustKnowOptions } from '../../../protocol/data/known-options.js';
 import { isContent } from '../machine/restore.js';
 import type { Marks, Piece, TextContent } from '../machine/rows.js';
 import type { SharedText } from '../shared-text.js';
@@ -77,6 +78,7 @@ export interface SetDocOptions {
  */
 export function setDoc(text: SharedText, doc: Node, options: SetDocOptions = {}): void {
   mustBeDoc(doc, 'setDoc');
+  mustKnowOptions('setDoc', options, { base: true });
   const { base = text.content() } = options;
   const before = docOf(base, doc.type.schema);
   // Parsers make documents that break the schema, such as a list item that begins with code.

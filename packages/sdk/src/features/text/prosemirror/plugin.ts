@@ -6,6 +6,7 @@ import {
 import { Mapping, ReplaceStep } from 'prosemirror-transform';
 import { Decoration, DecorationSet, type EditorView } from 'prosemirror-view';
 import { OxbowError } from '../../../protocol/index.js';
+import { mustKnowOptions } from '../../../protocol/data/known-options.js';
 import { cursorElement, selectionAttributes } from '../cursor-look.js';
 import type { TextUpdate } from '../machine/changes.js';
 import { exchangeFor } from '../machine/originals.js';
@@ -47,6 +48,7 @@ export interface RichTextOptions {
  * ```
  */
 export function proseMirrorText(text: SharedText, options: RichTextOptions = {}): Plugin {
+  mustKnowOptions('proseMirrorText', options, { files: true, onUnknown: true });
   const key = new PluginKey<DecorationSet>('oxbow-text');
   const shared: Shared = { text, key, options, made: new WeakMap(), bound: undefined };
   const plugin = new Plugin<DecorationSet>({

@@ -21,6 +21,7 @@ import {
   workspaceSpace,
 } from './spaces.js';
 import { workspaceTables, type WorkspaceRow } from './tables.js';
+import { mustKnowOptions } from '../../../protocol/data/known-options.js';
 
 const ofWorkspace = fields<{ workspace: string }>({ workspace: isJoinableId });
 const areHomes = (homes: unknown): boolean =>
@@ -64,6 +65,7 @@ export interface WorkspacesOptions<Role extends string> {
  * ```
  */
 export function defineWorkspaces<Role extends string>(options: WorkspacesOptions<Role>) {
+  mustKnowOptions('defineWorkspaces', options, { roles: true, invitationDays: true }, 'bad-app');
   const { roles } = options;
   const founder = mustHaveManager(roles);
   const tables = workspaceTables<Role>();

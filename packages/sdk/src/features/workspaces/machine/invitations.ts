@@ -4,6 +4,7 @@ import {
   type ServerContext,
 } from '../../../model/index.js';
 import { isRecoveringHistory, OxbowError } from '../../../protocol/index.js';
+import { mustKnowOptions } from '../../../protocol/data/known-options.js';
 import { builtIn } from './built-in.js';
 import { fields, isName, isToken } from './fields.js';
 import { isRoleOf, mustHaveManager, mustManage, type MembersTx, type Roles } from './roles.js';
@@ -87,8 +88,12 @@ const membersIn = (tx: object): MembersTx => tx as MembersTx;
  * Errors: `bad-app`.
  */
 export function defineInvitations<Role extends string, AppTx>(
-  { roles, join, rejoin, invitationDays = 7 }: InvitationsOptions<Role, AppTx>,
+  options: InvitationsOptions<Role, AppTx>,
 ) {
+  mustKnowOptions('defineInvitations', options, {
+    roles: true, invitationDays: true, join: true, rejoin: true,
+  }, 'bad-app');
+  const { roles, join, rejoin, invitationDays = 7 } = options;
   mustHaveManager(roles);
   if (!(invitationDays > 0)) throw new OxbowError('bad-app', 'Give `invitationDays` above 0.');
   type Tables = { invitation: ReturnType<typeof invitationTable<Role>> };

@@ -14,6 +14,7 @@ import * as limits from '../../../../protocol/data/limits.js';
 import {
   decodeNote, type Note, type NotedLink, type UpdateRange,
 } from '../../../../protocol/wire/snapshot-note.js';
+import { mustKnowOptions } from '../../../../protocol/data/known-options.js';
 import type {
   DeviceNote, MissingDevice, PeerSnapshot, SnapshotOptions, SpaceNote,
 } from '../../../../replica/links/peer-snapshot.js';
@@ -47,6 +48,7 @@ export function takeSnapshot(
 
 /** Errors: `bad-argument`. */
 export function checked(options: SnapshotOptions): SnapshotOptions {
+  mustKnowOptions('peers.snapshot', options, { spaces: true, timeoutMs: true });
   const { spaces, timeoutMs = TIMEOUT_MS } = options;
   const isInRange = Number.isFinite(timeoutMs) && timeoutMs > 0
     && timeoutMs <= limits.snapshotMsMax;
