@@ -16,7 +16,7 @@ const id = z.string().min(1).max(40);
 const title = z.string().trim().min(1).max(100);
 const attachment = z.object({ file: z.string().max(100), name: z.string().max(255) }).optional();
 
-// The fields of JobForm.tsx. Don't give them defaults, which partial() would put into every edit.
+// The fields of JobForm.tsx.
 export const Fields = z.object({
   title,
   due: z.iso.date().nullish(),
