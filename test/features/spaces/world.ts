@@ -6,6 +6,7 @@
 import { joinSpaces } from '../../../packages/sdk/src/features/multi-space/machine/joint-spaces.js';
 import type { AppDefinition } from '../../../packages/sdk/src/model/index.js';
 import { ReplicaMachine } from '../../../packages/sdk/src/replica/machine.js';
+import { assertReplicaAfterTurns } from '../../../packages/sdk/src/replica/testing/invariants.js';
 import type { ReplicaOutputs } from '../../../packages/sdk/src/replica/primitives/outputs.js';
 import { encodeMessage, type Message, type OxbowError } from '../../../packages/sdk/src/protocol/index.js';
 import { balanceOf, testApp } from '../../../packages/server/src/group/testing/test-app.js';
@@ -49,6 +50,7 @@ export class Device {
       profile: undefined, isAsked: (space) => !this.#closed.has(space),
       transports: [{ name: 'wire', hasToken: true }], out: this.#outputs(),
     });
+    assertReplicaAfterTurns(this.machine);
   }
 
   close(space: string): void {

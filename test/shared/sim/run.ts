@@ -26,6 +26,7 @@ import {
 import { emptyCoverage, type Coverage } from './checks/coverage.js';
 import { checkDevices } from './checks/devices.js';
 import { checkErasedDevices } from './checks/erased-devices.js';
+import { assertInvariants } from './checks/invariants.js';
 import { checkLists } from './checks/lists.js';
 import { Moments } from './checks/moments.js';
 import { OrderHistory } from './checks/order-history.js';
@@ -107,9 +108,12 @@ export interface RunOptions {
   readonly scene?: Scene;
   /** Keeps the lines of the trace, and returns them as `log`. */
   readonly keepLog?: boolean;
+  /** False: leaves out checks/invariants.ts, which doesn't change the course. Default: true. */
+  readonly assertsInvariants?: boolean;
 }
 
-export function runSeed(seed: number, { scene, keepLog = false }: RunOptions = {}): RunResult {
+export function runSeed(seed: number, options: RunOptions = {}): RunResult {
+  const { scene, keepLog = false, assertsInvariants = true } = options;
   const random = new Random(seed);
   const world = new World(random, keepLog);
   const run = newRun(seed, world, random, scene);
@@ -120,6 +124,7 @@ export function runSeed(seed: number, { scene, keepLog = false }: RunOptions = {
     return { seed, violation, traceHash, events, log, ...figures };
   };
   const restorePages = scene?.pageRows ? useSmallPages(scene.pageRows) : undefined;
+  const endAssertions = assertsInvariants ? assertInvariants(world) : undefined;
   try {
     run.play();
     if (scene?.idle !== 0) run.checkIdleLinks();
@@ -130,6 +135,7 @@ export function runSeed(seed: number, { scene, keepLog = false }: RunOptions = {
     // runs of one seed must have the same trace.
     world.trace(`VIOLATION ${error.message}`);
   } finally {
+    endAssertions?.();
     restorePages?.();
   }
   return resultOf();

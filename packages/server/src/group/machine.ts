@@ -8,6 +8,7 @@
  */
 import type { Hello, OxbowError, SpaceId } from '@oxbow/sdk/internal';
 import type { LogLeadership } from '../log/commit-log.js';
+import type { SpaceActor } from '../space/actor.js';
 import type { Erased } from '../space/store/erasure.js';
 import type { LoadedSpace } from '../space/store/loaded-rows.js';
 import type { PastFound } from '../space/store/state-store.js';
@@ -322,6 +323,11 @@ export class GroupMachine {
   answered(callback: () => void, now: number): void {
     this.#begin(now);
     callback();
+  }
+
+  /** The open spaces, for the assertions of tests (space/testing/ledger-invariants.ts). */
+  get actors(): readonly SpaceActor[] {
+    return this.#group.spaces.actors;
   }
 
   get isLeading(): boolean {

@@ -28,10 +28,12 @@ export function isBreachOf(promise: string, violation: string): boolean {
  * For each message of planted.ts, runs its seeds until one of them breaks the promise, and reports
  * that seed.
  */
-export function huntWith(run: (seed: number, scene: Scene | undefined) => string | undefined): void {
+export function huntWith(
+  run: (seed: number, scene: Scene | undefined, breaks: string | undefined) => string | undefined,
+): void {
   const firstCatch = ({ scene, seeds, breaks }: Quarry): Catch | undefined => {
     for (const seed of seeds) {
-      const violation = run(seed, scene);
+      const violation = run(seed, scene, breaks);
       if (violation === undefined) continue;
       if (breaks === undefined || isBreachOf(breaks, violation)) return { seed, violation };
       process.stderr.write(`Seed ${seed} does not count, because it fails in another way: ${violation.slice(0, 200)}\n`);

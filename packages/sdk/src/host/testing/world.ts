@@ -2,6 +2,7 @@
 import { memoryTransport } from '../../drivers/transport/transport-memory.js';
 import type { OxbowError } from '../../protocol/index.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
+import { assertReplicaAfterTurns } from '../../replica/testing/invariants.js';
 import { shelfApp as app } from '../../replica/testing/shelf-app.js';
 import { ReplicaHost } from '../replica-host.js';
 import { ManualClock, seededEntropy } from './manual-clock.js';
@@ -33,7 +34,10 @@ export function world() {
       ...options,
     });
     let error: OxbowError | undefined;
-    host.start((result) => { if (!result.ok) error = result.error; });
+    host.start((result) => {
+      if (result.ok) assertReplicaAfterTurns(host.machine);
+      else error = result.error;
+    });
     clock.settle();
     return { host, storage, reports, error: () => error };
   };

@@ -13,6 +13,7 @@ import type {
 import type { SpaceOwner } from '../disk/changes.js';
 import type { LiveQuery, View } from '../space/live.js';
 import { SpaceReplica } from '../space/space.js';
+import { assertReplica } from './invariants.js';
 import { Oracle } from './oracle.js';
 import { userOf } from './primary.js';
 import type { shelfApp } from './shelf-app.js';
@@ -123,6 +124,7 @@ export class ComparedSpace {
   }
 
   compare(): void {
+    assertReplica(this.space);
     const believed = this.oracle.replay();
     const pending = this.space.pending();
     expect(pending.map(({ id, outcome }) => ({ id: updateKey(id), outcome }))).toEqual(believed.pending);

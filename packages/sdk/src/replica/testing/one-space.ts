@@ -10,6 +10,7 @@ import type {
 } from '../../protocol/index.js';
 import type { IdentityLoss, SpaceOwner } from '../disk/changes.js';
 import { SpaceReplica } from '../space/space.js';
+import { assertReplicaAfterCalls } from './invariants.js';
 import { StoredSpace } from './stored-space.js';
 
 // reason: test data may use any text as an id.
@@ -75,11 +76,13 @@ export class OneSpace<A extends AppDefinition> {
       identityLost: (loss) => this.losses.push(loss),
       report: (error) => this.errors.push(error),
     };
-    return new SpaceReplica<A>({
+    const space = new SpaceReplica<A>({
       app: this.app, space: SPACE, replica, user: 'ann', dev: true, owner,
       guard: this.#isGuarded ? new Guard(this.app, owner.report) : undefined,
       stored: this.stored.read(),
     });
+    assertReplicaAfterCalls(space);
+    return space;
   }
 }
 

@@ -183,6 +183,10 @@ export class SpaceDirectory {
     return held?.kind === 'open' ? held.actor : undefined;
   }
 
+  get actors(): SpaceActor[] {
+    return [...this.#spaces.values()].flatMap((held) => (held.kind === 'open' ? held.actor : []));
+  }
+
   /** False if the space is not open, or waits for a migration that nothing else delays. */
   isServed(space: SpaceId): boolean {
     const actor = this.actor(space);

@@ -9,6 +9,7 @@ import { TestServer } from '../../../host/testing/test-server.js';
 import { defineApp, mutation, table, unchecked } from '../../../model/index.js';
 import type { SpaceId } from '../../../protocol/index.js';
 import type { SpaceReplica } from '../../../replica/space/space.js';
+import { assertReplicaAfterTurns } from '../../../replica/testing/invariants.js';
 import { TabHost } from '../../tabs/tab-host.js';
 import { forget } from '../forget.js';
 import { discard, StoredSpaces } from '../stored-spaces.js';
@@ -66,6 +67,7 @@ export function world() {
       }, tabs.tab((task) => void clock.after(0, task)), storage);
       const unsyncedAtStart = await awaited(promised<void>((done) => host.start(done))
         .then(() => host.unshared.unsynced));
+      assertReplicaAfterTurns(host.machine);
       StoredSpaces.of(host);
       const open = (name = 'room') => awaited(promised<Room>((done) => host.open(name, done)));
       return {
