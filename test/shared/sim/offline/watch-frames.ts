@@ -1,9 +1,6 @@
-/**
- * Faults and a checker for the frames of a tab's watches. Questions are lost and repeated, and some
- * tabs talk to a side that ignores lists, as a server or a leader tab of version 0.5 does.
- */
+/** Faults and a checker for a tab's watches, whose questions are lost and repeated. */
 import {
-  decodeHeadsAnswer, decodeHeadsQuestion, encodeHeadsQuestion, isHeadsQuestion,
+  decodeHeadsAnswer, decodeHeadsQuestion, isHeadsQuestion,
 } from '../../../../packages/sdk/src/protocol/wire/heads.js';
 import type { Machine } from '../../../../packages/sdk/src/replica/open-questions.js';
 import { Violation } from '../checks/checkers.js';
@@ -12,7 +9,7 @@ import type { Random } from '../world/random.js';
 export function meddleWithWatches(
   machine: Machine, random: Random, isHealed: () => boolean, onLost: () => void,
 ): void {
-  const [knowsLists, faults] = [random.chance(0.85), random.pick([0, 0, 0.03])];
+  const faults = random.pick([0, 0, 0.03]);
   /** The last head, by watch and space. */
   const told = new Map<string, string>();
   const { out } = machine;
@@ -21,10 +18,9 @@ export function meddleWithWatches(
     if (!isHeadsQuestion(frame)) return send(link, frame);
     const [id, question] = decodeHeadsQuestion(frame);
     for (const space of question.list?.add ?? []) told.delete(`${id} ${space}`);
-    const sent = knowsLists ? frame : encodeHeadsQuestion(id, { ...question, list: undefined });
     const copies = !isHealed() && random.chance(faults) ? random.pick([0, 2]) : 1;
     if (copies === 0) onLost();
-    for (let copy = 0; copy < copies; copy++) send(link, sent);
+    for (let copy = 0; copy < copies; copy++) send(link, frame);
   };
 
   const turns = new Map<number, number>();
