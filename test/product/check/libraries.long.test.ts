@@ -56,7 +56,7 @@ describe('the search for mistakes in schemas', () => {
     name: 'a', version: 1, tables: {}, mutations: { edit: mutation({ args, apply: () => undefined }) },
   }));
   const withIndex = (schema: z.ZodType<{ id: string; mail: string }>) => (): void => mustHaveSoundSchemas(defineApp({
-    name: 'a', version: 1, mutations: {}, tables: { user: table({ schema, key: 'id', indexes: { byMail: ['mail'] } }) },
+    name: 'a', version: 1, mutations: {}, tables: { member: table({ schema, key: 'id', indexes: { byMail: ['mail'] } }) },
   }));
 
   test('refuses partial() over a default in Zod 4.2', () => {
