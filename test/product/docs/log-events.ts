@@ -67,7 +67,6 @@ export const logEvents: Readonly<Record<string, string>> = {
   'space-deleted': 'An operator has deleted the space.',
   'history-forgotten': 'An operator has erased everything that was deleted or overwritten in the space.',
   'space-migrated': 'The rows of the space were converted to this `version` of the app.',
-  'rejection-unused': 'A mutation has called `reject` without returning the result, so its update was applied.',
   'app-code-failed': "The app's code has thrown this `error`. [Debugging](../build/debugging.md#find-the-line-that-threw) explains the line.",
   'update-failed': 'An update was rejected because of a mistake in the app. `unlogged` counts those since the last line that got none.',
   'app-code-slow': "A call of the app's code has [kept the server from answering](time-limits.md#slow-code) for a second or more. `ms` is the elapsed time, and `processorMs` the processor time.",

@@ -193,9 +193,10 @@ test('in development, a mutation is not rejected for the time that the checks of
   expect(events('app-code-stopped')).toEqual([]);
 });
 
-test('in production, a rejection that is not returned is logged once', async () => {
+test('in production, a rejection that is not returned fails the update, and is logged once', async () => {
   const { serve, events } = site();
   const { mutate } = await (await serve(appOf(1))).replica.open('open/a');
-  await Promise.all([mutate.refuse(null), mutate.forget(null), mutate.forget(null)].map((one) => one.until('committed')));
-  expect(events('rejection-unused')).toMatchObject([{ mutation: 'forget', message: expect.stringContaining("return reject('full')") as string }]);
+  const [, forgotten] = await Promise.all([mutate.refuse(null), mutate.forget(null), mutate.forget(null)].map((one) => one.until('committed')));
+  expect(forgotten).toMatchObject({ kind: 'rejected', code: 'mutation-failed', detail: { code: 'rejection-unused' } });
+  expect(events('update-failed')).toMatchObject([{ mutation: 'forget', reason: expect.stringContaining("return reject('full')") as string }]);
 });

@@ -406,8 +406,9 @@ export interface ServerRulesOf<T, S> {
     tx: CheckTxOf<T>, args: ArgsOut<S>, context: ServerContext,
   ) => boolean | Rejection | Hints['check'];
   /**
-   * A second check, which runs only if the mutation's own `check` has passed. If it fails, the
-   * `alternatives` and `merge` still run, so put a rule that also binds `merge` into `authorize`.
+   * A second check, which must pass before anything is written. It is asked about the arguments or
+   * an alternative once the mutation's own `check` has passed, and about the arguments before
+   * `merge` runs.
    */
   readonly check?: (
     tx: CheckTxOf<T>, args: ArgsOut<S>, context: ServerContext,

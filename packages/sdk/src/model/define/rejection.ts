@@ -8,19 +8,25 @@ import * as limits from '../../protocol/data/limits.js';
 import type { Value } from '../../protocol/index.js';
 import { MARK, Rejection } from '../values/rejection.js';
 
-export { MARK, Rejection };
+export { Rejection };
+
+interface Noted {
+  code: string | undefined;
+}
+
+// reason: only this file sets the property.
+const shared = globalThis as { [MARK]?: Noted };
 
 /**
- * While a mutation runs on a server or in development, a function is stored here, and `reject`
- * calls it. It is stored in the global object, so that it also hears of `reject` in another copy of
- * this package, which a bundled app brings.
+ * The code of the last call of `reject`, by which verdict.ts notices a forgotten `return`. It is
+ * kept in the global object, because a bundled app brings its own copy of this package.
  */
-// reason: only guard.ts and execute.ts set this property.
-export const ear = globalThis as { [MARK]?: ((code: string) => void) | undefined };
+export const lastRejection: Noted = (shared[MARK] ??= { code: undefined });
 
 /**
- * Rejects the update that is running. You must return the result from `check`, `apply`, `merge`,
- * `authorize` or `after`; without the `return`, the mutation carries on.
+ * Rejects the update that is running. Return or throw the result from `check`, `apply`, `merge`,
+ * `authorize`, `after` or a constraint. If such a function calls `reject` and then ends as if it
+ * had succeeded, the update fails with `rejection-unused`.
  *
  * The update's author receives `code` and `detail` as part of the outcome. You can choose any code
  * except those in docs/errors.md, which have a fixed meaning.
@@ -41,6 +47,6 @@ export function reject(code: string, detail?: Value): Rejection {
       explain(() => `A rejection needs a code of 1 to ${limits.codeCharsMax} chars, such as 'room-full'.`),
     );
   }
-  ear[MARK]?.(code);
+  lastRejection.code = code;
   return new Rejection(code, detail);
 }

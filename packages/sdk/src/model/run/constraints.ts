@@ -16,7 +16,7 @@ import type { TxCore } from '../rows/tx.js';
 import { fieldText } from '../values/key.js';
 import * as modelLimits from '../values/limits.js';
 import type { BrokenConstraint, NamedSpaces } from './execution.js';
-import { mustBeRejection, refusalIn } from './verdict.js';
+import { forgetRejection, mustBeRejection, refusalIn } from './verdict.js';
 
 /** An execution that has made all its writes. */
 export interface Written {
@@ -124,6 +124,7 @@ function functionsRefusal(
     },
     after: row ? transaction.forApp(row) : undefined,
   };
+  forgetRejection();
   try {
     const verdict = rule(tx, write, context);
     if (verdict === false) return new Rejection('check-failed', { table });

@@ -288,13 +288,6 @@ describe('the server', () => {
     });
   });
 
-  it('tells merge that its own check has failed', () => {
-    const server = { check: () => reject('settled') };
-    const merge: Book['merge'] = (_tx, _a, { rejection }) => rejection;
-    const { outcome } = run({ ...book, merge, server }, ARGS, onServer);
-    expect(outcome).toEqual({ kind: 'rejected', code: 'settled' });
-  });
-
   it('can still reject or add writes in server.after', () => {
     const after = (): ReturnType<typeof reject> => reject('quota');
     expect(run({ ...book, server: { after } }, ARGS, onServer)).toMatchObject({

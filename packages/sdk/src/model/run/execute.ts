@@ -1,8 +1,8 @@
 /**
  * Executes one update, as Bayou executes a write (Terry et al., SOSP'95 §4.3). First the mutation's
  * check runs. If it fails, each alternative is tried with the same check. If none of them passes,
- * the merge procedure runs. Writes that break a constraint are dropped, and count as a failed
- * check, except that nothing follows `merge`.
+ * the merge procedure runs, unless the server's own check refuses. Writes that break a constraint
+ * are dropped, and count as a failed check, except that nothing follows `merge`.
  *
  * Every replica runs these steps each time that it executes the update, on the rows that it has at
  * that time. A mutation that fails becomes a rejection without effects, and never blocks the
@@ -23,13 +23,15 @@ import * as modelLimits from '../values/limits.js';
 import { APPLIED } from './needs.js';
 import { parseArgs } from './parse-args.js';
 import type { Reader } from '../rows/reader.js';
-import { ear, MARK, Rejection } from '../define/rejection.js';
+import { Rejection } from '../define/rejection.js';
 import type { KeyInUse } from '../values/rejection.js';
 import { isPromise, mustBeDone } from '../values/synchronous.js';
 import { workingCopy } from '../values/working-copy.js';
 import { NO_EFFECTS, NO_READS, Transaction } from '../rows/transaction.js';
 import type { TxCore } from '../rows/tx.js';
-import { misbehaved, mustBeRejection, refusalIn } from './verdict.js';
+import {
+  forgetRejection, misbehaved, mustBeRejection, mustHaveNoRejection, refusalIn,
+} from './verdict.js';
 
 /** What the steps of one execution share. */
 interface Run {
@@ -112,9 +114,7 @@ function executeParsed(
     app, name: invocation.update.name, transaction, tx, broken: undefined, definition,
     context: { space }, server, guard, others, onThrown,
   };
-  let outcome = guard === undefined
-    ? unguarded(run, args, invocation)
-    : guarded(guard, run, args);
+  let outcome = guard === undefined ? outcomeOf(run, args) : guarded(guard, run, args);
   transaction.end();
   if (transaction.stoppedBy !== undefined) outcome = failed(transaction.stoppedBy);
   const isRejected = outcome.kind === 'rejected';
@@ -127,17 +127,6 @@ function executeParsed(
 
 const guarded = (guard: Guard, run: Run, args: Value): Outcome =>
   guard.execute(run.name, run.transaction, () => outcomeOf(run, args));
-
-function unguarded(run: Run, args: Value, { onUnusedRejection }: Invocation): Outcome {
-  if (onUnusedRejection === undefined) return outcomeOf(run, args);
-  let made: string | undefined;
-  // A check may call `reject` and accept the update all the same.
-  ear[MARK] = (code) => void (made ??= run.transaction.isWriting ? code : undefined);
-  const outcome = outcomeOf(run, args);
-  ear[MARK] = undefined;
-  if (made !== undefined && outcome.kind !== 'rejected') onUnusedRejection(made);
-  return outcome;
-}
 
 function outcomeOf(run: Run, args: Value): Outcome {
   try {
@@ -183,6 +172,9 @@ function decide(run: Run, args: Value): Outcome {
   // `merge` gets the original arguments. The last alternative may have named other spaces, so name
   // those of the original arguments again.
   nameSpaces(run, args);
+  // Otherwise a user whom the server refuses could write by making the mutation's own check fail.
+  const refused = serverRefusal(run, args, 'check');
+  if (refused !== undefined) return rejectedBy(refused);
   const context = { ...run.context, rejection: misfit };
   const merged = write(run, args, MERGED, () => merge(run.tx, args, context));
   if ('kind' in merged) return merged;
@@ -231,6 +223,7 @@ function write(
   const { app, transaction, others, context } = run;
   let broken: BrokenConstraint | undefined;
   transaction.enter('writing');
+  forgetRejection();
   try {
     const result = merge ? merge() : run.definition.apply(run.tx, args, context);
     const settled = settle(run, args, outcome, result);
@@ -259,10 +252,12 @@ const isKeyInUse = (thrown: unknown): thrown is KeyInUse =>
 function settle(run: Run, args: Value, outcome: Outcome, result: unknown): Outcome {
   if (result instanceof Rejection) return rejectedBy(result);
   mustBeDone(result);
+  mustHaveNoRejection(outcome === MERGED ? 'merge' : 'apply');
   if (run.server?.rules.after === undefined) return outcome;
   const last: unknown = run.server.rules.after(run.tx, args, run.server.context);
   if (last instanceof Rejection) return rejectedBy(last);
   mustBeDone(last);
+  mustHaveNoRejection('server.after');
   return outcome;
 }
 
@@ -287,6 +282,7 @@ function refusal<C>(
 ): Rejection | undefined {
   if (rules[name] === undefined) return undefined;
   transaction.enter('reading');
+  forgetRejection();
   let verdict: Verdict;
   try {
     verdict = rules[name](tx, args, context);

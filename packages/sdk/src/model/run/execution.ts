@@ -89,8 +89,6 @@ export interface Invocation {
    * schemas of this version are then accepted.
    */
   readonly isBehind?: boolean | undefined;
-  /** Without a `guard`, this is called if the mutation makes a rejection but doesn't return it. */
-  readonly onUnusedRejection?: ((code: string) => void) | undefined;
   /** Without a `guard`, this gets the error that makes the update fail with `mutation-failed`. */
   readonly onThrown?: ((error: unknown) => void) | undefined;
   /**

@@ -133,29 +133,6 @@ describe('the guard', () => {
     expect(reportsOf(() => { throw reject('full'); })).toEqual([]);
   });
 
-  const outcomes: [string, object, readonly string[]][] = [
-    ['made in apply and not returned', { apply: () => void reject('full') }, ['full']],
-    ['made in merge and not returned', { check: () => reject('busy'), apply: () => undefined, merge: () => void reject('full') }, ['full']],
-    ['returned', { apply: () => reject('full') }, []],
-    ['returned by the check before a merge', { check: () => reject('busy'), apply: () => undefined, merge: () => undefined }, []],
-    ['not returned, but followed by one that is', { apply: () => reject('full') && reject('late') }, []],
-  ];
-  it.each(outcomes)('reports a call of `reject` that did not reject the update, and no other: a rejection %s', (_what, options, codes) => {
-    const reports: OxbowError[] = [];
-    // reason: the list of cases above has only valid parts of a mutation.
-    const made = defineApp({ name: 'test', version: 1, tables: {}, mutations: { run: mutation(options as never) } });
-    const guard = new Guard(made, (error) => reports.push(error));
-    for (let i = 0; i < 2; i++) {
-      execute(made, new Tables(made), {
-        // reason: test data may use any text as an id.
-        update: { id: { replica: 'r1' as ReplicaId, seq: 1 }, name: 'run', version: 1, args: null, at: 0 },
-        user: null, side: 'client', dev: true, guard,
-      });
-    }
-    expect(reports.map(({ code }) => code)).toEqual(codes.map(() => 'rejection-unused'));
-    codes.forEach((code, i) => expect(reports[i]?.message).toContain(`return reject('${code}')`));
-  });
-
   const inCents = z.number().transform((euros) => Math.round(euros * 100));
   const total = z.object({ id: z.string(), of: z.number() }).transform((row) => ({ ...row, twice: row.of * 2 }));
   const schemas: [string, z.ZodType<object, object>, object, string | undefined][] = [

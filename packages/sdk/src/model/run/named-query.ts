@@ -11,6 +11,7 @@ import * as modelLimits from '../values/limits.js';
 import { issuesText, validate } from '../values/schema.js';
 import { isPromise } from '../values/synchronous.js';
 import type { Observed } from './query.js';
+import { forgetRejection, mustHaveNoRejection } from './verdict.js';
 
 export interface QueryCall extends QueryContext {
   readonly name: string;
@@ -83,13 +84,16 @@ function isAuthorized(
   app: AppDefinition, tx: TxCore, { name, space, user, outsider }: ServerQueryCall, args: Value,
 ): boolean {
   if (outsider === undefined) return true;
+  forgetRejection();
   const verdict = queryOf(app, name).server?.authorize?.(tx, args, {
     space, user,
     get claims() {
       return outsider.claims;
     },
   });
-  return done(verdict, 'server.authorize') === true;
+  if (done(verdict, 'server.authorize') !== true) return false;
+  mustHaveNoRejection('server.authorize');
+  return true;
 }
 
 const resultOf = (

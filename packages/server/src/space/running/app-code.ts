@@ -52,7 +52,6 @@ export interface AppCodeParts {
   /** The time for timeouts. */
   readonly elapsedMs: () => number;
   readonly stopped: (call: AppCall, stopped: Stopped) => void;
-  readonly rejectionUnused?: (call: AppCall, code: string) => void;
   readonly threw?: (call: AppCall, error: unknown) => void;
 }
 
@@ -85,11 +84,6 @@ export class AppCode {
   /** True if the present run does not count, so that its mistakes mean nothing. */
   get isVoid(): boolean {
     return this.#unfinished !== undefined;
-  }
-
-  /** Reports that a mutation has called `reject(code)`, but was not rejected. */
-  rejectionUnused(call: AppCall, code: string): void {
-    if (!this.isVoid) this.#parts.rejectionUnused?.(call, code);
   }
 
   /** Reports what the app's code has thrown. */

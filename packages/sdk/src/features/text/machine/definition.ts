@@ -105,7 +105,7 @@ export function textMutation<T>(): (options: TextOptions<T>) => MutationOf<T, Ed
       spaces: spaces && ((edit: TextEdit, context: MutationContext) => spaces(edit.text, context)),
       check: (tx: CheckTx<T>, edit: TextEdit, context: MutationContext) =>
         refusal(tx, edit.text, context) ?? fitsText(tx, edit),
-      // If the edit fits, a constraint or a `check` of `withServerRules` has refused it.
+      // If the edit fits, a constraint has refused it.
       merge: (tx: Tx<T> & CheckTx<T>, edit: TextEdit, context: MergeContext) =>
         refusal(tx, edit.text, context)
           ?? (fitsText(tx, edit) ? context.rejection : apply(tx, edit)),
