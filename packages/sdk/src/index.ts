@@ -1,6 +1,6 @@
 /** What apps use in browsers and Node. Node's own drivers are in node.ts. */
 export {
-  defineApp, each, mutation, reject, Rejection, table, unchecked, withServerRules, words,
+  defineApp, each, mutation, reject, Rejection, REMOVE, table, unchecked, withServerRules, words,
 } from './model/index.js';
 export type {
   RejectedUpdate, SpacesOptions, SpacesPage, Synced, SyncOptions,

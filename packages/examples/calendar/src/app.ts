@@ -17,7 +17,9 @@
  * Nothing here may touch a clock, the DOM or the network, because every replica must compute the
  * same result from the same data.
  */
-import { defineApp, mutation, reject, type CheckTx, type ReadTx, type Tx } from '@oxbow/sdk';
+import {
+  defineApp, mutation, reject, REMOVE, type CheckTx, type ReadTx, type Tx,
+} from '@oxbow/sdk';
 import { deleteText, textMutation, textOf } from '@oxbow/sdk/text';
 import { agendaIdOf, rowOfAgenda } from './agenda-id.js';
 import {
@@ -563,7 +565,7 @@ export const calendar = defineApp({
         const hands = Object.fromEntries(partsIn(to).map((part) => [part, tx.user]));
         const changedBy = { ...was.changedBy, ...hands, place: tx.user };
         const revised = revisionAfterMove(tx, was);
-        tx.booking.update(id, { ...to, moveId, changedAt, changedBy, ...revised });
+        tx.booking.update(id, { ...to, moveId: moveId ?? REMOVE, changedAt, changedBy, ...revised });
         engage(tx, { ...was, ...to });
         tellOfMove(tx, was, { ...was, ...to });
       },

@@ -48,6 +48,7 @@ export type { ParsedArgs } from './run/parse-args.js';
 export { observe, runQuery } from './run/query.js';
 export type { SpacesTx } from './run/query-across.js';
 export type { Observed, QueryRun } from './run/query.js';
+export { REMOVE } from './rows/patch.js';
 export * from './rows/reader.js';
 export { reject, Rejection } from './define/rejection.js';
 export { sameResult, sameValue } from './values/same.js';

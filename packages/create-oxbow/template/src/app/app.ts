@@ -3,7 +3,7 @@
  * even offline. The server then runs it again, and the server's result is final. Because both runs
  * must agree, a mutation uses tx.now instead of Date.now(), and gets new IDs as arguments.
  */
-import { defineApp, mutation, reject, table, type ReadTx } from '@oxbow/sdk';
+import { defineApp, mutation, reject, REMOVE, table, type ReadTx } from '@oxbow/sdk';
 import { enqueue } from '@oxbow/sdk/backend';
 import { clashingFields, editOf } from '@oxbow/sdk/forms';
 import { place } from '@oxbow/sdk/order';
@@ -199,7 +199,7 @@ export default defineApp({
     attach: mutation({
       args: z.object({ id, attachment }),
       check: (tx, { id }) => mustBeListed(tx, id),
-      apply: (tx, { id, attachment }) => tx.job.update(id, { attachment }),
+      apply: (tx, { id, attachment }) => tx.job.update(id, { attachment: attachment ?? REMOVE }),
     }),
   },
 });

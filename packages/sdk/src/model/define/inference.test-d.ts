@@ -4,7 +4,7 @@
  */
 import { z } from 'zod';
 import { expectTypeOf } from 'vitest';
-import { defineApp, mutation, reject, runQuery, table, unchecked } from '../index.js';
+import { defineApp, mutation, reject, REMOVE, runQuery, table, unchecked } from '../index.js';
 import type {
   ArgsListOf, ArgsOf, CheckTx, MutationName, NoIndexes, ReadTx, RowOf, TableOf, Tables, Tx,
 } from '../index.js';
@@ -86,7 +86,7 @@ const app = defineApp({
         tx.booking.update(a.id, { id: 'other' });
         // @ts-expect-error reason: no such table.
         void tx.bookings;
-        tx.booking.update(a.id, { floor: undefined });
+        tx.booking.update(a.id, { floor: REMOVE });
       },
       alternatives: (a) => a.orElse.map((start) => ({ ...a, start })),
       merge: (_tx, a) => reject('room-full', { room: a.room }),
@@ -186,9 +186,16 @@ type Shape =
   | { readonly id: string; readonly kind: 'circle'; readonly radius: number }
   | { readonly id: string; readonly kind: 'box'; readonly width: number; readonly label?: string };
 
+declare const optional: { readonly label?: string | undefined };
+
 export const unions = (tx: Tx<{ shape: TableOf<Shape, Shape, 'id', NoIndexes> }>): void => {
   tx.shape.update('a', { radius: 2 });
-  tx.shape.update('a', { width: 3, label: undefined });
+  tx.shape.update('a', { width: 3, label: REMOVE });
+  tx.shape.update('a', optional);
+  // @ts-expect-error reason: it is unclear whether the label should stay or go.
+  tx.shape.update('a', { label: optional.label });
+  // @ts-expect-error reason: only an optional field can be removed.
+  tx.shape.update('a', { width: REMOVE });
   tx.shape.update('a', { kind: 'box', width: 3 });
   // @ts-expect-error reason: a field of another type.
   tx.shape.update('a', { radius: 'wide' });

@@ -11,6 +11,7 @@ import type { Key } from '../values/key.js';
 import type { Each, Words } from './list-parts.js';
 import type { Steps } from './step-types.js';
 import type { Rejection } from './rejection.js';
+import type { REMOVE } from '../rows/patch.js';
 
 /** Fields of a row that can be its key or stand in an index. */
 export type KeyField<R> = keyof {
@@ -135,7 +136,11 @@ export interface ScanOf<R, P extends readonly unknown[]> extends Iterable<Readon
    * page. An empty list leaves out nothing.
    */
   after(low: Prefix<P>): ScanOf<R, P>;
-  /** Narrows the scan to the rows before `high`. */
+  /**
+   * Narrows the scan to the rows before `high`. As in SQL, a row with null in a compared field is
+   * left out, unless a lower bound such as `from([null])` asks for it, or `high` is a cursor that
+   * ends with a row's key.
+   */
   before(high: Prefix<P>): ScanOf<R, P>;
   /** Returns the same range in descending order. */
   reverse(): ScanOf<R, P>;
@@ -189,14 +194,12 @@ export interface TableTx<R, In, K, I> extends TableReadTx<R, K, I> {
    */
   insert(row: In): void;
   /**
-   * Changes some fields of a row. Set a field to undefined to remove it.
+   * Changes the fields that the patch has, and keeps the others. Set a field to {@link REMOVE} to
+   * remove it.
    *
-   * A mutation's arguments cannot contain undefined, so a patch that arrives in the arguments
-   * cannot remove a field. Have the caller send null, or the names of the fields to remove.
-   *
-   * Errors: `row-missing`, and the errors of `put`.
+   * Errors: `row-missing`, `bad-row` if a field of the patch is undefined, and the errors of `put`.
    */
-  update(key: Part<R, K>, patch: Patch<R, K>): void;
+  update<P>(key: Part<R, K>, patch: Defined<P, Patch<R, K>>): void;
   /**
    * Deletes the row if it exists. Because `delete` doesn't read the row, the update doesn't depend
    * on it.
@@ -209,8 +212,25 @@ export interface TableTx<R, In, K, I> extends TableReadTx<R, K, I> {
  * type is a union, you can patch the fields of any of its members.
  */
 export type Patch<R, K> = R extends unknown
-  ? { readonly [F in Exclude<keyof R, K>]?: R[F] | undefined }
+  ? { readonly [F in Exclude<keyof R, K>]?: R[F] | Removal<R[F]> | undefined }
   : never;
+
+type Removal<Field> = undefined extends Field ? typeof REMOVE : never;
+
+/**
+ * `Expected`, unless the patch `P` always has a field whose value may be undefined, as `{ note }`
+ * does with an optional argument. An optional field is fine, because arguments lose their undefined
+ * properties.
+ */
+type Defined<P, Expected> = [MaybeUndefined<P>] extends [never]
+  ? Expected
+  : P & { readonly [F in MaybeUndefined<P>]: NonNullable<unknown> | null };
+
+type MaybeUndefined<P> = {
+  [F in keyof P]-?: Partial<Pick<P, F>> extends Pick<P, F> ? never
+    : unknown extends P[F] ? never
+      : undefined extends P[F] ? F : never;
+}[keyof P];
 
 /**
  * The members of `tx` that replace the clock and random numbers. They have the same values every

@@ -4,6 +4,7 @@ import type { Row, Value } from '../../protocol/index.js';
 import { migrateRow } from '../define/form.js';
 import { keyText } from '../values/key.js';
 import type { AnySchema } from '../values/schema.js';
+import { REMOVE } from './patch.js';
 import { StoredValues } from './stored-values.js';
 import { TableAccess } from './table-access.js';
 import type { TableShape } from './table-shape.js';
@@ -259,7 +260,7 @@ describe('a value that the schema has produced but refuses', () => {
   });
 
   test('can be undefined because a patch removes the field', () => {
-    expect(updated(Job.extend({ phone: z.string().or(z.undefined()) }), { phone: '1' }, { phone: undefined })).toEqual({});
+    expect(updated(Job.extend({ phone: z.string().or(z.undefined()) }), { phone: '1' }, { phone: REMOVE })).toEqual({});
   });
 
   test('gets an edit rejected with its name and the cure if no input gives it again', () => {

@@ -6,6 +6,7 @@ import { copiedUnits, copyValue } from '../values/copy.js';
 import { freezeValue } from '../values/freeze.js';
 import { keyText } from '../values/key.js';
 import { KeyInUse } from '../values/rejection.js';
+import { changesIn } from './patch.js';
 import { PRIMARY } from './reader.js';
 import { Scan, type ScanIndex } from './scan.js';
 import { sameValue } from '../values/same.js';
@@ -49,7 +50,7 @@ export class TableAccess {
     this.#store(row, undefined, true);
   }
 
-  update(key: Value, patch: object): void {
+  update(key: Value, given: object): void {
     this.#stepToWrite();
     const text = keyText(key);
     const old = this.#part.row(text);
@@ -61,12 +62,13 @@ export class TableAccess {
       );
     }
     this.#part.mustBeMigrated(text, old);
+    const patch = changesIn(given, name);
     const row: Fields = { ...this.#part.transaction.forApp(old), ...patch };
     for (const named in patch) if (row[named] === undefined) Reflect.deleteProperty(row, named);
     if (keyText(row[field]) !== text) {
       throw new OxbowError('bad-row', explain(() => `Cannot write to '${name}': an update cannot change its '${field}'.`));
     }
-    this.#store(row, { old, patch: Object(patch) });
+    this.#store(row, { old, patch });
   }
 
   delete(key: Value): void {

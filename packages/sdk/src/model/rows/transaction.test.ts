@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { runs } from '../../../../../test/chance.js';
-import type { ReadSet, TableTx } from '../index.js';
+import { REMOVE, type ReadSet, type TableTx } from '../index.js';
 import { keyText } from '../values/key.js';
 import * as modelLimits from '../values/limits.js';
 import { PRIMARY } from './reader.js';
@@ -24,7 +24,7 @@ const anyStep = fc.oneof(
   anyItem.map((item) => (tx: AppTx): unknown => tx.item.put(item)),
   anyItem.map(({ id }) => (tx: AppTx): unknown => tx.item.delete(id)),
   anyItem.map(({ id }) => (tx: AppTx): unknown => tx.item.get(id)),
-  anyItem.map(({ id, room }) => (tx: AppTx): unknown => tx.item.has(id) && tx.item.update(id, { room })),
+  anyItem.map(({ id, room = 'red' }) => (tx: AppTx): unknown => tx.item.has(id) && tx.item.update(id, { room })),
   fc.tuple(fc.constantFrom(...ROOMS), fc.nat(3), fc.nat(4), fc.boolean(), fc.nat(4)).map(
     ([room, from, to, reverse, limit]) => (tx: AppTx): unknown => {
       const scan = tx.item.index('bySlot').between([room, from], [room, to]);
@@ -155,14 +155,15 @@ describe('writes', () => {
     ]);
   });
 
-  it('by update change the given fields, remove undefined ones and keep the rest', () => {
+  it('by update change the given fields, remove those set to REMOVE and keep the rest', () => {
     const { tx } = begin(tablesOf([{ id: 1, room: 'red', start: 3 }]));
-    tx.item.update(1, { start: undefined });
+    tx.item.update(1, { start: REMOVE });
     expect(tx.item.get(1)).toStrictEqual({ id: 1, room: 'red' });
   });
 
   const item = (tx: AppTx): { put(row: unknown): void; update(key: unknown, patch: unknown): void } => tx.item;
   const refused: [string, (tx: AppTx) => void, string][] = [
+    ['a patch with an undefined field', (tx) => item(tx).update(1, { room: 'red', start: undefined }), 'bad-row'],
     ['an update of a missing row', (tx) => tx.item.update(9, {}), 'row-missing'],
     ['an update of the key', (tx) => item(tx).update(1, { id: 2 }), 'bad-row'],
     ['a row without its key', (tx) => item(tx).put({ room: 'red' }), 'bad-key'],

@@ -6,6 +6,7 @@ import { runs } from '../../../../../test/chance.js';
 import type { Row, Value } from '../../protocol/index.js';
 import { keyText } from '../values/key.js';
 import { FAILED_KEY, hashOfRow, MIGRATION_TABLE } from './failed-rows.js';
+import { REMOVE } from './patch.js';
 import { TableAccess } from './table-access.js';
 import type { TableShape } from './table-shape.js';
 import { Tables } from './tables.js';
@@ -74,7 +75,7 @@ function written(drawn: Case): Row | string {
   transaction.enter('writing');
   const job = new TableAccess(transaction, shape);
   try {
-    if (how === 'update') job.update('a', patch);
+    if (how === 'update') job.update('a', Object.fromEntries(Object.entries(patch).map(([name, value]) => [name, value === undefined ? REMOVE : value])));
     else job.put(defined({ ...job.get('a'), ...patch, id: how === 'put' ? 'a' : 'b' }));
     return defined({ ...transaction.effects()[0]?.row, id: 'a' });
   } catch (error) {

@@ -118,7 +118,8 @@ class RankedList {
   constructor(table: unknown, name: string, values: readonly Value[]) {
     this.#index = indexOf(table, name);
     this.#name = name;
-    this.#values = values;
+    // A row without a value belongs to the list of null.
+    this.#values = Array.isArray(values) ? values.map((value) => value ?? null) : values;
     const { fields } = this.#index;
     if (Array.isArray(values) && values.length === fields.length) return;
     throw new OxbowError('bad-query', `A list of '${name}' is named by [${fields.join(', ')}].`);
