@@ -75,7 +75,7 @@ interface Done {
 }
 
 /** The mistakes that the guard of a device reports, and that no app makes on purpose. */
-const MISTAKES = ['mutation-not-deterministic', 'mutation-failed', 'schema-not-idempotent'];
+const MISTAKES = ['mutation-not-deterministic', 'mutation-failed'];
 
 const show = (value: unknown): string => inspect(value, {
   depth: null, breakLength: Infinity, compact: true, maxArrayLength: null, maxStringLength: null,

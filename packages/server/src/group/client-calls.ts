@@ -5,7 +5,8 @@
  * instead of the commits of the space.
  */
 import {
-  decodeCall, encodeCalled, type CallAnswer, type CallFrame, type SpaceId, type Update,
+  decodeCall, encodeCalled, parseArgs, withoutStripped, type CallAnswer, type CallFrame,
+  type SpaceId, type Update, type Value,
 } from '@oxbow/sdk/internal';
 import type { SpaceActor } from '../space/actor.js';
 import { keyIdOf, keyRowIn, type CallKey } from '../space/ledger/call-keys.js';
@@ -67,7 +68,9 @@ class ClientCalls implements CallsPort {
   }
 
   /** The update has seen everything that is committed, so it is newer than any deletion. */
-  #updateOf({ replica, name, version, args }: CallFrame, actor: SpaceActor): Update {
+  #updateOf(call: CallFrame, actor: SpaceActor): Update {
+    const { replica, name, version } = call;
+    const args = this.#argsToLog(call, actor);
     const { config: { app, date }, turn } = this.#parts.node;
     return {
       id: { replica, seq: actor.executedSeq(replica) + 1 },
@@ -76,6 +79,19 @@ class ClientCalls implements CallsPort {
       name, version, args, at: Math.max(0, Math.trunc(date?.() ?? turn.now)),
       app: app.version === 1 ? undefined : app.version,
     };
+  }
+
+  /** As on a device, a field that the schema strips is not stored, so no reader gets it. */
+  #argsToLog({ name, version, args: given }: CallFrame, { space, code }: SpaceActor): Value {
+    const { app } = this.#parts.node.config;
+    const { args: schema, version: present = 1 } = app.definitions.get(name) ?? {};
+    if (schema === undefined || version !== present) return given;
+    const ran = code.run({ what: 'mutation', space, user: this.#parts.user, name }, () => {
+      const parsed = parseArgs(app, name, version, given);
+      if (parsed.kind !== 'ready') return given;
+      return withoutStripped({ schema, given, parsed: parsed.args }, () => true);
+    });
+    return ran.kind === 'done' ? ran.result : given;
   }
 
   #resultOf(actor: SpaceActor, { id }: Update, key: CallKey | undefined): Omit<Owed, 'id'> {

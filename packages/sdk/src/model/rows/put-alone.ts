@@ -21,7 +21,7 @@ export function putAlone(shape: TableShape, input: Row): Effect & { readonly row
   return { table: effect.table, key: effect.key, row: effect.row };
 }
 
-/** The paths of the fields that `put` would leave out, without their positions in lists. */
+/** The paths of the fields that the schema would drop, without their positions in lists. */
 export function fieldsDroppedBy({ schema }: TableShape, input: Row): readonly string[] {
   const result = schema && validate(schema, input);
   if (!result?.ok) return [];

@@ -47,7 +47,7 @@ describe('a field that the schema does not know', () => {
     const { job } = tableWith(Job, { code: 7 });
     const old = job.get('a');
     job.delete('a');
-    job.put({ ...old, id, isAdmin: true });
+    job.put({ ...old, id });
     expect(job.all()).toEqual([{ id, code: 7 }]);
   });
 
@@ -56,13 +56,14 @@ describe('a field that the schema does not know', () => {
     const [old] = job.all();
     job.put({ id: 'b' });
     job.get('b');
-    for (const id of ['b', 'c']) job.put({ ...structuredClone(old), id, isAdmin: true });
-    job.put({ id: 'd', code: [8] });
-    expect(job.all()).toEqual([...['a', 'b', 'c'].map((id) => ({ id, code: [7] })), { id: 'd' }]);
+    for (const id of ['b', 'c']) job.put({ ...structuredClone(old), id });
+    expect(() => job.put({ id: 'd', code: [8] })).toThrow("would drop 'code'");
+    expect(job.all()).toEqual(['a', 'b', 'c'].map((id) => ({ id, code: [7] })));
   });
 
   test('cannot be added or changed by the arguments', () => {
-    expect(updated(Job, { code: 7 }, { isAdmin: true, code: 8 })).toEqual({ code: 7 });
+    expect(() => updated(Job, { code: 7 }, { isAdmin: true })).toThrow("would drop 'isAdmin'");
+    expect(() => updated(Job, { code: 7 }, { code: 8 })).toThrow("would drop 'code'");
     expect(() => updated(Job.strict(), { code: 7 }, { isAdmin: true })).toThrow('isAdmin');
   });
 
@@ -73,11 +74,10 @@ describe('a field that the schema does not know', () => {
   });
 
   test('follows an item that is moved and edited, or that the schema sorts', () => {
-    const parts = [{ ...nut, name: 'washer' }, { name: 'pin', count: 9 }, bolt];
-    const kept = [parts[0], { name: 'pin' }, bolt];
+    const parts = [{ ...nut, name: 'washer' }, { name: 'pin' }, bolt];
     const sorted = z.array(Part).transform((all) => [...all].sort((a, b) => (a.name < b.name ? -1 : 1)));
-    expect(updated(Job.extend({ parts: z.array(Part) }), { parts: [bolt, nut] }, { parts })).toEqual({ parts: kept });
-    expect(updated(Job.extend({ parts: sorted }), { parts: [bolt, nut] }, { parts })).toEqual({ parts: kept.reverse() });
+    expect(updated(Job.extend({ parts: z.array(Part) }), { parts: [bolt, nut] }, { parts })).toEqual({ parts });
+    expect(updated(Job.extend({ parts: sorted }), { parts: [bolt, nut] }, { parts })).toEqual({ parts: [...parts].reverse() });
   });
 
   test('takes ten times the work in ten times the lines', () => {
@@ -114,7 +114,7 @@ describe('a stored value that the schema refuses', () => {
   const stored = { state: 'dropped', from: 1, to: 2, code: 7 };
 
   test('stays, while the rest of the write is cleaned as usual', () => {
-    expect(updated(schema, stored, { title: ' Roof ', isAdmin: true })).toEqual({ ...stored, title: 'Roof' });
+    expect(updated(schema, stored, { title: ' Roof ' })).toEqual({ ...stored, title: 'Roof' });
   });
 
   test('can be replaced without losing unknown fields', () => {
@@ -174,7 +174,7 @@ describe('a value that the schema has produced but refuses', () => {
     test('stays through an update, a put and a copy, which obey the other rules', () => {
       const { job } = tableWith(schema, {});
       job.put({ id: 'a', field: given });
-      job.update('a', { title: ' Roof ', isAdmin: true });
+      job.update('a', { title: ' Roof ' });
       expect(job.get('a')).toEqual({ id: 'a', field: stored, title: 'Roof', lower: 'roof' });
       job.put({ ...job.get('a'), title: 'Wall' });
       job.put({ ...job.get('a'), id: 'b' });
@@ -280,12 +280,6 @@ describe('a value that the schema has produced but refuses', () => {
   });
 });
 
-test('a put may have a stray field that could not be stored', () => {
-  const { job } = tableWith(Job, { code: 7 });
-  job.put({ id: 'a', title: 'Roof', onSave: () => undefined });
-  expect(job.get('a')).toEqual({ id: 'a', title: 'Roof' });
-});
-
 test('a put from which nothing is stripped does not depend on the stored row', () => {
   const { job, transaction } = tableWith(Job, { code: 7 });
   job.put({ id: 'a', title: 'Roof' });
@@ -315,7 +309,7 @@ test('a put with a stray field runs the schema as often after many reads as afte
     for (let id = 0; id < reads; id++) job.put({ id: String(id) });
     job.all();
     runs = 0;
-    job.put({ id: 'new', sendMail: true });
+    expect(() => job.put({ id: 'new', sendMail: true })).toThrow('sendMail');
     return runs;
   };
   expect(runsAfter(500)).toBe(runsAfter(0));

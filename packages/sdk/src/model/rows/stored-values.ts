@@ -117,7 +117,8 @@ export function rowToStore(
     }, (path, value) => sources.timesOf(path, value));
   if (valid === undefined) return undefined;
   const { output, enumFields } = valid;
-  const row: Fields = { ...Object(withStripped(output, input, (...at) => !!sources.of(...at))) };
+  const whole = withStripped(output, input, (path, value) => !!sources.of(path, value));
+  const row: Fields = { ...Object(whole) };
   // A `put` is the schema's to change, unless a stand-in could be the cause.
   if (originRow === undefined || (!edit && enumFields.size === 0)) return row;
 
@@ -126,11 +127,8 @@ export function rowToStore(
   for (const name of Object.keys({ ...origin.row, ...(enumFields.size > 0 && row) })) {
     const old = origin.row[name];
     if (enumFields.has(name)) continue;
-    if (edit ? name in edit.patch : !sameValue(input[name], old)) {
-      // A patch can remove an unknown field, but it cannot set one.
-      const isIgnored = edit?.patch[name] !== undefined && !(name in row);
-      if (isIgnored && origin.hasUnknown([name], old)) row[name] = old;
-    } else if (!sameValue(row[name], old)) {
+    const isUntouched = edit ? !(name in edit.patch) : sameValue(input[name], old);
+    if (isUntouched && !sameValue(row[name], old)) {
       const cause = origin.causeOfChange(name, valid);
       if (cause === 'unclear') return undefined;
       if (cause === 'stored') row[name] = old;

@@ -6,6 +6,7 @@ import { copiedUnits, copyValue } from '../values/copy.js';
 import { freezeValue } from '../values/freeze.js';
 import { keyText } from '../values/key.js';
 import { KeyInUse } from '../values/rejection.js';
+import { mustBeSettled, mustDropNothing } from './faithful-write.js';
 import { changesIn } from './patch.js';
 import { PRIMARY } from './reader.js';
 import { Scan, type ScanIndex } from './scan.js';
@@ -120,17 +121,34 @@ export class TableAccess {
     if (schema === undefined) return input;
     const result = validate(schema, input);
     const output = result.ok ? Object(result.value) : undefined;
-    if (result.ok && keepsAll(output, Object(input), edit)) return result.value;
-    if (!result.ok && transaction.call?.isBehind === true) return input;
+    if (result.ok && keepsAll(output, Object(input), edit)) {
+      mustBeSettled(schema, { table: name, input, row: result.value });
+      return result.value;
+    }
+    const isBehind = transaction.call?.isBehind === true;
+    if (!result.ok && isBehind) return input;
 
     // A `put` may pass along values of the row that it replaces, and of those that it has read.
     const old = edit?.old ?? this.#replacedBy(output ?? input);
-    const sources = new Sources(schema, old, edit ? undefined : transaction.rowsSeenIn(name));
+    const sources = new Sources(schema, old, edit ? undefined : transaction.rowsSeenIn(shape));
     const row = hasFields(input) ? rowToStore(sources, { input, output, edit }) : output;
     if (old && sources.hasUsedOld) this.#part.mustBeMigrated(keyOfRow(shape, old), old);
     if (row === undefined) throw badRow(name, result.ok ? UNCLEAR : refusal(result.issues, edit));
-    transaction.hasSparedValues ||= !sameValue(row, output);
+    const write = { table: name, input, row };
+    // The server's newer schema may know the field.
+    if (!isBehind) mustDropNothing(write, (path, value) => this.#wasStored(sources, path, value));
+    mustBeSettled(schema, write);
     return row;
+  }
+
+  /**
+   * True for a value of this table that the write passes along, and for one that another table has
+   * stored without knowing it either.
+   */
+  #wasStored(sources: Sources, path: readonly string[], value: Value): boolean {
+    if (sources.timesOf(path, value) > 0) return true;
+    return [...this.#part.transaction.seenRows].some(([{ schema }, seen]) =>
+      schema !== undefined && new Sources(schema, undefined, seen).of(path, value) !== undefined);
   }
 
   #replacedBy(row: Value): Row | undefined {

@@ -49,7 +49,7 @@ export class TablePart {
   handOut(key: KeyText, row: Row): Row {
     const { shape, transaction } = this;
     this.mustBeMigrated(key, row);
-    if (shape.schema && transaction.isWriting) transaction.rowsSeenIn(shape.name).rows.push(row);
+    if (shape.schema && transaction.isWriting) transaction.rowsSeenIn(shape).rows.push(row);
     return transaction.forApp(row);
   }
 

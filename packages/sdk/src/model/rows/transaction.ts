@@ -16,6 +16,7 @@ import * as modelLimits from '../values/limits.js';
 import { sharedCopy, workingCopy } from '../values/working-copy.js';
 import type { RangeRead, Reader, ReadSet } from './reader.js';
 import { SeenRows } from './seen-rows.js';
+import type { TableShape } from './table-shape.js';
 
 /** What a mutation can learn about the update that it executes. */
 export interface Call {
@@ -77,8 +78,6 @@ export class Transaction {
    * mutation has no `spaces`.
    */
   others: Others | undefined;
-  /** True if a written row has stored values that its schema doesn't know (stored-values.ts). */
-  hasSparedValues = false;
   /** False in a query, which shows a row whose step has failed as it is. */
   needsMigratedRows: boolean;
   /** True if this run gets copies of its own in production. The queries of a page share theirs. */
@@ -86,7 +85,7 @@ export class Transaction {
   /** True if only code that writes gets copies. The app's `tx` sets it (`pureReads`). */
   hasPureReads: boolean | undefined;
   #copies: Map<Row, Row> | undefined;
-  #seen: Map<string, SeenRows> | undefined;
+  #seen: Map<TableShape, SeenRows> | undefined;
   #phase: Phase = 'reading';
   // How many steps were taken, at most `stepsMax` + 1.
   #steps = 0;
@@ -137,11 +136,15 @@ export class Transaction {
   }
 
   /** The rows of this table that a `put` may move or copy. */
-  rowsSeenIn(table: string): SeenRows {
-    const all = (this.#home.#seen ??= new Map<string, SeenRows>());
+  rowsSeenIn(table: TableShape): SeenRows {
+    const all = (this.#home.#seen ??= new Map<TableShape, SeenRows>());
     const seen = all.get(table) ?? new SeenRows();
     all.set(table, seen);
     return seen;
+  }
+
+  get seenRows(): Iterable<readonly [TableShape, SeenRows]> {
+    return this.#home.#seen ?? [];
   }
 
   get isWriting(): boolean {

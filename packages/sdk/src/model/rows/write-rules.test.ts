@@ -42,13 +42,13 @@ const cases = fc.subarray(Object.keys(KINDS) as Kind[]).chain((kinds) => {
 type Case = typeof cases extends fc.Arbitrary<infer Drawn> ? Drawn : never;
 
 /** The row that the rules allow, or the code of the rejection. */
-function model({ kinds, isStrict, hasFailed, stored, patch, how }: Case): Row | string {
+function model({ kinds, hasFailed, stored, patch, how }: Case): Row | string {
   if (hasFailed) return 'row-not-migrated';
   const row: Record<string, Value> = defined({ ...stored, ...patch });
   const isExcused = (name: string, of: Row) => name === 'choice' && /^new/.test(String(of[name])) && of[name] === stored[name];
   const obeys = (of: Row) => Number(of['from']) < Number(of['to']) && kinds.every((name) => parse(name, of).success || isExcused(name, of));
   const strays = UNKNOWN.filter((name) => name in row && row[name] !== stored[name]);
-  if (!obeys(row) || (isStrict && strays.length > 0)) return 'bad-row';
+  if (!obeys(row) || strays.length > 0) return 'bad-row';
   const isUntouched = (name: string) => (how === 'update' ? !(name in patch) : isExcused('choice', row) && row[name] === stored[name]);
   // Only the stored row can show what the schema would have changed without the patch.
   const isUnclear = !obeys(stored) || isExcused('choice', stored) !== isExcused('choice', row);
@@ -56,7 +56,7 @@ function model({ kinds, isStrict, hasFailed, stored, patch, how }: Case): Row | 
     if (!isUntouched(name)) row[name] = parse(name, row).data;
     else if (isUnclear && parse(name, row).data !== row[name]) return 'bad-row';
   }
-  for (const name of strays) row[name] = how === 'update' ? stored[name] : undefined;
+  if (kinds.includes('doubled') && !isUntouched('doubled')) return 'schema-not-idempotent';
   return defined(row);
 }
 
@@ -90,5 +90,5 @@ test('a write stores the row that the rules allow, or is rejected', async () => 
     results.add(typeof actual === 'string' ? actual : drawn.how);
     expect(actual).toEqual(model(drawn));
   }), { numRuns: runs(5_000) });
-  expect([...results].sort()).toEqual(['bad-row', 'copy', 'put', 'row-not-migrated', 'update']);
+  expect([...results].sort()).toEqual(['bad-row', 'copy', 'put', 'row-not-migrated', 'schema-not-idempotent', 'update']);
 });

@@ -114,7 +114,9 @@ function executeParsed(
     app, name: invocation.update.name, transaction, tx, broken: undefined, definition,
     context: { space }, server, guard, others, onThrown,
   };
-  let outcome = guard === undefined ? outcomeOf(run, args) : guarded(guard, run, args);
+  let outcome = guard === undefined
+    ? outcomeOf(run, args)
+    : guard.watch(run.name, () => outcomeOf(run, args));
   transaction.end();
   if (transaction.stoppedBy !== undefined) outcome = failed(transaction.stoppedBy);
   const isRejected = outcome.kind === 'rejected';
@@ -124,9 +126,6 @@ function executeParsed(
   const execution = { outcome, effects, reads, opaque: false, steps, units, broken: run.broken };
   return others === undefined ? execution : { ...execution, ...others.result(isRejected) };
 }
-
-const guarded = (guard: Guard, run: Run, args: Value): Outcome =>
-  guard.execute(run.name, run.transaction, () => outcomeOf(run, args));
 
 function outcomeOf(run: Run, args: Value): Outcome {
   try {

@@ -2,7 +2,7 @@ import { runInNewContext } from 'node:vm';
 import { z } from 'zod';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Guard } from './guard.js';
-import { defineApp, execute, mutation, reject, table, Tables, unchecked } from '../index.js';
+import { defineApp, execute, mutation, reject, Tables, unchecked } from '../index.js';
 import type { OxbowError, ReplicaId } from '../../protocol/index.js';
 
 const app = defineApp({
@@ -131,40 +131,6 @@ describe('the guard', () => {
 
   it('does not report a rejection that is thrown', () => {
     expect(reportsOf(() => { throw reject('full'); })).toEqual([]);
-  });
-
-  const inCents = z.number().transform((euros) => Math.round(euros * 100));
-  const total = z.object({ id: z.string(), of: z.number() }).transform((row) => ({ ...row, twice: row.of * 2 }));
-  const schemas: [string, z.ZodType<object, object>, object, string | undefined][] = [
-    ['converts it a second time', z.object({ id: z.string(), cents: inCents }), { cents: 5 }, "'cents'"],
-    ['refuses it', z.object({ id: z.string(), on: z.iso.date().transform((on) => new Date(on)) }), { on: '2026-01-01' }, "'on'"],
-    ['throws at it', z.object({ id: z.string(), of: z.any().transform((of: string) => of.trim().length) }), { of: 'a' }, 'its own output'],
-    ['trims, coerces and fills in', z.object({
-      id: z.string(), of: z.string().trim(), on: z.coerce.date(), by: z.string().default('ann'),
-    }), { of: ' a ', on: 0 }, undefined],
-    ['derives a field', total, { of: 2 }, undefined],
-  ];
-  it.each(schemas)('checks whether a table’s schema leaves its own output unchanged: a schema that %s', (_what, schema, row, named) => {
-    const reports: OxbowError[] = [];
-    const made = defineApp({
-      name: 'test', version: 1,
-      // reason: all schemas in the list of cases above are for rows with an id.
-      tables: { item: table({ schema: schema as z.ZodType<{ id: string }, object>, key: 'id' }) },
-      mutations: { add: mutation({ apply: (tx) => tx.item.put({ id: 'a', ...row }) }) },
-    });
-    const guard = new Guard(made, (error) => reports.push(error));
-    for (let i = 0; i < 2; i++) {
-      const { outcome } = execute(made, new Tables(made), {
-        // reason: test data may use any text as an id.
-        update: { id: { replica: 'r1' as ReplicaId, seq: 1 }, name: 'add', version: 1, args: undefined, at: 0 },
-        user: null, side: 'client', dev: true, guard,
-      });
-      expect(outcome).toEqual({ kind: 'applied' });
-    }
-    expect(reports.map(({ code }) => code)).toEqual(named === undefined ? [] : ['schema-not-idempotent']);
-    if (named === undefined) return;
-    expect(reports[0]?.message).toMatch(new RegExp(`'add' wrote to 'item'.* ${named}`));
-    expect(reports[0]?.cause).toBeTypeOf('object');
   });
 
   it.each(['2026-12-24T17:00Z', '2026-12-24T17:00:00.5+05:30', '2026-12-24', '2026', 'Thu, 24 Dec 2026 17:00:00 GMT'])(

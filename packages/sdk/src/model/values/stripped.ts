@@ -8,7 +8,7 @@ import type { Value } from '../../protocol/index.js';
 export type Fields = Record<string, Value>;
 
 /** Decides about a stripped value. `path` has names of properties, but no positions in lists. */
-type IsKept = (path: readonly string[], value: Value) => boolean;
+type IsKept = (path: readonly string[], value: Value, holder: Fields) => boolean;
 
 const isObject = (value: Value): value is object => typeof value === 'object' && value !== null;
 
@@ -65,7 +65,7 @@ export function withStripped(
     if (given === valid || given === undefined) continue;
     const inner = [...path, name];
     const value = Object.hasOwn(output, name) ? withStripped(valid, given, isKept, inner)
-      : isKept(inner, given) ? given : valid;
+      : isKept(inner, given, input) ? given : valid;
     if (!Object.is(value, valid)) whole = { ...whole, [name]: value };
   }
   return whole;

@@ -8,7 +8,7 @@ import type {
   Done, Execution, NamedSpaces, Reader, Standing, Tables,
 } from '../../model/index.js';
 import type {
-  CommitEntry, Delays, Effect, Outcome, Row, Sending, Update, UpdateId,
+  CommitEntry, Delays, Effect, Outcome, Row, Sending, SpaceId, Update, UpdateId,
 } from '../../protocol/index.js';
 import type { LogEntry, TentativeLog } from './log.js';
 import type { Overlay } from './overlay.js';
@@ -90,6 +90,8 @@ export interface Neighbours {
   begin(layers: Layers): Batch;
   /** The rows of other spaces for an update that comes last in all of them. */
   onTop(layers: Layers): NamedSpaces;
+  /** The rows that the user sees in another space. Undefined if it isn't open. */
+  topOf(space: SpaceId): Reader | undefined;
   /**
    * Runs a new update. It must come last in all spaces that it writes to, so it may get a higher
    * Lamport counter.

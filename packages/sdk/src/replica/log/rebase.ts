@@ -111,13 +111,13 @@ export function runOnTop(
   layers: Layers,
   entry: LogEntry,
   { ready, onWrite }: {
-    readonly ready: ((run: Execution) => void) | undefined;
+    readonly ready: (run: Execution) => void;
     readonly onWrite: (change: RowChange) => void;
   },
 ): void {
   const { runner, log, overlay, neighbours } = layers;
   const run = neighbours?.run(layers, entry) ?? runner.run(entry, overlay.top);
-  ready?.(run);
+  ready(run);
   log.push(entry);
   // reason: no other code has this list yet, so it may be changed here. Only the empty list is
   // shared, and the loop does not write to an empty list.

@@ -8,7 +8,7 @@
  */
 import { freezeResult } from '../../model/values/freeze.js';
 import { sameValue, TRANSACT } from '../../model/index.js';
-import type { AppDefinition, Observed, Reader, ReadTx, Tables } from '../../model/index.js';
+import type { AppDefinition, Execution, Observed, Reader, ReadTx, Tables } from '../../model/index.js';
 import { hashOfRow } from '../../model/rows/failed-rows.js';
 import { isOutdatedUndo } from '../../model/run/needs.js';
 import {
@@ -46,7 +46,9 @@ import { OwnStages } from './stages.js';
 import { SpaceState, type StateConfig } from './state.js';
 import { checkUndo, takeBack, undoneAgain } from './taking-back.js';
 import type { SpaceInsides } from './space-insides.js';
-import { checkedEntry, mustHaveRoom, noteFailedRow, noteNeeds, type Call } from './writing.js';
+import {
+  checkedEntry, dropStrippedArgs, mustHaveRoom, noteFailedRow, noteNeeds, type Call,
+} from './writing.js';
 
 /** Set if this call of a mutation undoes or repeats an update. */
 interface Again extends Pick<Call, 'formerly' | 'lostAt' | 'lostIn' | 'follows' | 'retries'> {
@@ -165,7 +167,13 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     // leaves everything as it was.
     const entry = checkedEntry(state, { ...again, name, args, now });
     const maySeenBeCut = entry.update.context.seen?.length === awaitedMax;
-    runOnTop(layers, entry, { ready: noteNeeds(layers, entry, undoes), onWrite: this.#onWrite });
+    const withNeeds = noteNeeds(layers, entry, undoes);
+    const ready = (run: Execution): void => {
+      // An undo gives stored rows back, with the fields of newer releases.
+      if (undoes === undefined) dropStrippedArgs(layers, entry, run);
+      withNeeds?.(run);
+    };
+    runOnTop(layers, entry, { ready, onWrite: this.#onWrite });
     noteFailedRow(entry);
     state.nextSeq += 1;
     state.clock.saw(entry.update.lamport);

@@ -4,12 +4,14 @@
  */
 import { isBuiltIn } from '../../model/define/form.js';
 import { copyValue } from '../../model/index.js';
-import type { AppDefinition, Execution, Inverse, ParsedArgs } from '../../model/index.js';
+import type { AppDefinition, Execution, Inverse, ParsedArgs, Reader } from '../../model/index.js';
+import { SeenRows } from '../../model/rows/seen-rows.js';
+import { withoutStripped } from '../../model/run/stripped-args.js';
 import { copiedUnits } from '../../model/values/copy.js';
 import { encodeUpdate, OxbowError, wholeMs } from '../../protocol/index.js';
 import { withCure } from '../../protocol/data/with-cure.js';
 import { explain } from '../../protocol/data/explain.js';
-import type { Needs, Update, UpdateId, Value } from '../../protocol/index.js';
+import type { Effect, Needs, Row, Update, UpdateId, Value } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
 import { builtOn, needsOf, type Undone } from './built-on.js';
 import { withNeededNamed } from '../identity/naming.js';
@@ -116,6 +118,32 @@ export function noteNeeds(
     const ofOthers = met.flatMap(({ own, update }) => (own ? [] : update));
     entry.update = withNeededNamed(entry.update, ofOthers);
   };
+}
+
+/**
+ * Removes what the schema has stripped from the arguments of a new update. A value stays if a row
+ * that the update overwrites has it already: a page may save a row with a field of a newer release,
+ * whose server would erase that field if it didn't get it back.
+ */
+export function dropStrippedArgs(layers: Layers, entry: LogEntry, run: Execution): void {
+  const { parsed, update } = entry;
+  if (parsed?.kind !== 'ready' || parsed.definition.args === undefined) return;
+  let overwritten: SeenRows | undefined;
+  const call = { schema: parsed.definition.args, given: update.args, parsed: parsed.args };
+  const args = withoutStripped(call, (path, value) => {
+    const rows = (overwritten ??= new SeenRows(rowsOverwrittenBy(run, layers)));
+    // The row may be anywhere inside the arguments.
+    return path.every((_name, at) => rows.timesOf(path.slice(at), value) === 0);
+  });
+  if (args !== update.args) entry.update = { ...update, args };
+}
+
+function rowsOverwrittenBy({ effects, parts }: Execution, { overlay, neighbours }: Layers): Row[] {
+  const rowsIn = (reader: Reader | undefined, written: readonly Effect[]): Row[] =>
+    written.map(({ table, key }) => reader?.row(table, key)).filter((row) => row !== undefined);
+  const elsewhere = [...parts ?? []]
+    .flatMap(([space, part]) => rowsIn(neighbours?.topOf(space), part.effects));
+  return [...rowsIn(overlay.top, effects), ...elsewhere];
 }
 
 /** Tells the server that the arguments of a new update may have the old values of a failed row. */

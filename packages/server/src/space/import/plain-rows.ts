@@ -117,22 +117,25 @@ function asIs(shape: TableShape, row: Row, number: number): RowEffect {
 
 const DROPPED_SHOWN_MAX = 10;
 
-/** Unlike `put`, it refuses a field that the schema drops, which may be a typo or a secret. */
 function asPut(shape: TableShape, row: Row, number: number): RowEffect {
   const { name } = shape;
-  let effect: RowEffect;
   try {
-    effect = putAlone(shape, row);
+    return putAlone(shape, row);
   } catch (error) {
     if (!(error instanceof OxbowError) || error.code === 'invariant') throw error;
     // This error doesn't tell the key from an indexed field, but the one of `asIs` does.
     if (error.code === 'bad-key') asIs(shape, row, number);
+    if (error.code === 'bad-row') mustKeepAllFields(shape, row, number);
     throw badLine(number, `has a row that \`put\` refuses for '${name}': ${error.message}`, `${error.code} ${name}`);
   }
+}
+
+/** `put` names only the first such field, and doesn't know the cures of an import. */
+function mustKeepAllFields(shape: TableShape, row: Row, number: number): void {
   const dropped = fieldsDroppedBy(shape, row);
-  if (dropped.length === 0) return effect;
+  if (dropped.length === 0) return;
   const fields = dropped.slice(0, DROPPED_SHOWN_MAX).toSorted().map(quoted).join(', ');
-  throw badLine(number, `has ${fields}, which the schema of '${name}' would drop. Remove that from the file, or add it ` +
+  throw badLine(number, `has ${fields}, which the schema of '${shape.name}' would drop. Remove that from the file, or add it ` +
     'to the schema. With --unchecked, every reader of the space would get it.');
 }
 

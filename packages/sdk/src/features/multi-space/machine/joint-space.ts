@@ -51,8 +51,12 @@ export class JointSpace implements Neighbours, Joint {
   }
 
   onTop({ runner: { app } }: Layers): OtherSpaces {
-    const rowsOf = (space: SpaceId) => this.find(space)?.layers.overlay.top ?? noRows(app);
+    const rowsOf = (space: SpaceId) => this.topOf(space) ?? noRows(app);
     return new OtherSpaces({ home: this.space, rowsOf });
+  }
+
+  topOf(space: SpaceId): Reader | undefined {
+    return this.find(space)?.layers.overlay.top;
   }
 
   run(layers: Layers, entry: LogEntry): Execution {
