@@ -4,7 +4,7 @@
  * also where features are loaded on demand.
  */
 import { mustBeApp } from './model/index.js';
-import type { AppDefinition, NewGuard } from './model/index.js';
+import type { AppDefinition } from './model/index.js';
 import type { Clock, Entropy } from './drivers/clock.js';
 import { reportOnConsole } from './drivers/console-report.js';
 import { onNetworkHint } from './drivers/page/network-hints.js';
@@ -135,9 +135,9 @@ export async function openReplica<A extends AppDefinition>(
   const peers = near && await near.open(storage, onReport, entropy);
   const group = sync.find(isGroup);
   const wholeApp = group?.prepare(app, transports, peers) ?? app;
-  const [presence, checks, joint, files, passing] = await Promise.all([
+  const [presence, noteWrite, joint, files, passing] = await Promise.all([
     loadingPresence,
-    dev ? devChecksOr(wholeApp, clock, onReport) : undefined,
+    dev ? frameWatchOr(clock, onReport) : undefined,
     isJoint ? loaded('several spaces', import('./parts/several-spaces.js')) : undefined,
     app.files && loaded('files', import('./parts/files.js')),
     app.files && peers && loaded('files', import('./parts/files-with-peers.js')),
@@ -150,7 +150,7 @@ export async function openReplica<A extends AppDefinition>(
       peers?.extend?.(host);
       presence?.extend?.(host);
     },
-    dev, newGuard: checks?.newGuard, joinSpaces: joint?.joinSpaces, onReport,
+    dev, joinSpaces: joint?.joinSpaces, onReport,
   };
   // Check the signal first, because a tab contacts other tabs as soon as its host is created.
   throwIfAborted(signal);
@@ -184,7 +184,7 @@ export async function openReplica<A extends AppDefinition>(
     peers?.close();
   };
   const replica = new Replica({ app, page, features, peers, clock, onClose, onReport });
-  if (checks) replica[INSIDES].writeListeners.add((_space, { name }) => checks.wrote(name));
+  if (noteWrite) replica[INSIDES].writeListeners.add((_space, { name }) => noteWrite(name));
   const stopMark = tabs?.markUnsaved(storage, replica.health);
   withdrawOnDeletion(storage, replica[INSIDES].closing.withdrawal, onReport);
   return replica;
@@ -235,15 +235,15 @@ const isPeers = (way: Way): way is Peers => 'kind' in way && way.kind === 'peers
 const isGroup = (way: Way): way is Group => 'kind' in way && way.kind === 'group';
 
 /**
- * Loads the checks that report mistakes in mutations and their use during development. If
- * they cannot be loaded, the app still works, so the failure is only reported.
+ * Loads the check of development that reports a mutation which is called in every frame. If it
+ * cannot be loaded, the app still works, so the failure is only reported.
  */
-async function devChecksOr(
-  app: AppDefinition, clock: Clock, report: (error: OxbowError) => void,
-): Promise<{ readonly newGuard: NewGuard; wrote(mutation: string): void } | undefined> {
+async function frameWatchOr(
+  clock: Clock, report: (error: OxbowError) => void,
+): Promise<((mutation: string) => void) | undefined> {
   try {
-    const { Guard, watchFrames } = await loaded('the guard of mutations', import('./parts/guard.js'));
-    return { newGuard: (onReport) => new Guard(app, onReport), wrote: watchFrames(clock, report) };
+    const { watchFrames } = await loaded('the checks of development', import('./parts/development.js'));
+    return watchFrames(clock, report);
   } catch (error) {
     if (!(error instanceof OxbowError)) throw error;
     report(error);

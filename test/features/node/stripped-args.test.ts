@@ -9,15 +9,15 @@ const Dot = z.object({ kind: z.literal('dot') });
 
 const app = defineApp({
   name: 'people', version: 1,
-  tables: { user: table<{ id: string; name: string; colour?: string }>()({ key: 'id' }) },
+  tables: { person: table<{ id: string; name: string; colour?: string }>()({ key: 'id' }) },
   mutations: {
-    save: mutation({ args: z.object({ user: User }), apply: (tx, { user }) => tx.user.put(user) }),
+    save: mutation({ args: z.object({ user: User }), apply: (tx, { user }) => tx.person.put(user) }),
     rename: mutation({
       args: z.object({ login: z.string() }).transform(({ login }) => ({ id: login, name: login })),
-      apply: (tx, user) => tx.user.put(user),
+      apply: (tx, user) => tx.person.put(user),
     }),
     draw: mutation({ args: z.discriminatedUnion('kind', [Circle, Dot]).array(), apply: () => undefined }),
-    saveAsNewer: mutation({ args: unchecked<{ id: string; name: string; colour: string }>(), apply: (tx, user) => tx.user.put(user) }),
+    saveAsNewer: mutation({ args: unchecked<{ id: string; name: string; colour: string }>(), apply: (tx, user) => tx.person.put(user) }),
   },
 });
 

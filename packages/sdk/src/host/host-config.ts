@@ -2,7 +2,7 @@
 import type { Clock, Entropy } from '../drivers/clock.js';
 import type { Done, Storage, Store } from '../drivers/storage/storage.js';
 import type { Transport } from '../drivers/transport/transport.js';
-import type { AppDefinition, NewGuard } from '../model/index.js';
+import type { AppDefinition } from '../model/index.js';
 import type { OxbowError, SpaceId } from '../protocol/index.js';
 import type { JoinSpaces, MachineConfig, ReplicaMachine } from '../replica/machine.js';
 
@@ -32,11 +32,6 @@ export interface HostConfig<A extends AppDefinition = AppDefinition> {
   readonly clock: Clock;
   readonly entropy: Entropy;
   readonly dev: boolean;
-  /**
-   * Creates the guard (model/run/guard.ts), which reports mutations that are not deterministic. Set
-   * only in development mode.
-   */
-  readonly newGuard?: NewGuard | undefined;
   /** Needed if a mutation of the app writes to several spaces. */
   readonly joinSpaces?: JoinSpaces | undefined;
   /** The user's name according to the app. It is used until a server has verified a name. */

@@ -624,10 +624,10 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
   }
 
   protected run(profile: Profile | undefined): void {
-    const { app, dev, newGuard, joinSpaces, entropy, transports, user, offline } = this.config;
+    const { app, dev, joinSpaces, entropy, transports, user, offline } = this.config;
     this.phase = 'running';
     this.#machine = new ReplicaMachine({
-      app, dev, newGuard, joinSpaces, user, profile, out: this.#outputs,
+      app, dev, joinSpaces, user, profile, out: this.#outputs,
       isAsked: (space) => this.isAsked(space) || this.waiting.has(space),
       onDropped: this.config.onDropped,
       seed: entropy.seed(),

@@ -17,8 +17,6 @@ export type { Form } from './define/form.js';
 export { withServerRules } from './define/server-rules.js';
 export type { FileRow } from './rows/file-row.js';
 export { freezeValue } from './values/freeze.js';
-// The class itself is imported from guard.js: pages load it only in development.
-export type { Guard, NewGuard, ReportMutation } from './run/guard.js';
 export type {
   AnyTables, App, ArgsIn, ArgsListOf, ArgsOf, ArgsOut, CheckTx, KeyField, MutationName, MutationOf,
   MutationOptions, NoIndexes, Patch, Prefix, ReadTx, RowOf, ScanOf, TableOf, TableReadTx, TableTx,

@@ -10,7 +10,7 @@
  *   `endTurn` sends.
  * - A commit: `frame` → `SpaceReplica.receiveCommits` → `endTurn` tells the listeners and writes.
  */
-import type { AppDefinition, Guard, NewGuard } from '../model/index.js';
+import type { AppDefinition } from '../model/index.js';
 import {
   decodeMessage, invariant, isTabOf, OxbowError,
   type Ack, type BarrierMessage, type Message, type ReplicaId, type SpaceId,
@@ -50,8 +50,6 @@ export interface MachineConfig<A extends AppDefinition = AppDefinition> {
   readonly app: A;
   /** For development: freeze rows, so that a change in place fails. */
   readonly dev: boolean;
-  /** Reports mutations that are not deterministic. */
-  readonly newGuard?: NewGuard | undefined;
   /** The seed of the random part of the pauses between attempts to connect. */
   readonly seed: number;
   /** Makes a new replica id (UUID text). */
@@ -138,7 +136,6 @@ implements SessionOwner, SyncLinkOwner {
   /** Undefined until the first question to the server (`readsOf`). */
   reads: Reads | undefined;
   readonly #unasked: UnaskedSpaces<A>;
-  readonly #guard: Guard | undefined;
   readonly #companion: Companion | undefined;
   readonly #extensionsByName: { [Name in ExtensionName]?: NamedExtensions[Name][] } = {};
   #extensions: readonly Extension[] = [];
@@ -164,7 +161,6 @@ implements SessionOwner, SyncLinkOwner {
       profile, app: app.name, newId, user,
       companions: () => this.extension('group')?.identityRecords(),
     });
-    this.#guard = config.newGuard?.((error) => out.report(error));
     this.saving = new Saving({
       out, random, nextNumber, identity: this.identity, spaces: () => this.spaces.values(),
     });
@@ -360,7 +356,7 @@ implements SessionOwner, SyncLinkOwner {
     const reading = borrowed ?? readSpace(space, stored, { app, replica: this.identity.replica });
     this.turn(now, () => {
       const opened = new OpenSpace({
-        app, space, dev, reading, now, guard: this.#guard, owner: this,
+        app, space, dev, reading, now, owner: this,
         replica: this.#replicaFor(reading), user: this.identity.user,
         place: this.#companion?.place, identity: this.identity,
         neighbours: this.joint?.neighboursOf(space),

@@ -82,7 +82,7 @@ test('it edits a shared text, and finds that a limit in `allow` lets one edit to
 
 let counter = 0;
 test.each([
-  ['reads the clock', () => String(Date.now()), "Mutation 'add' touches Date.now"],
+  ['reads the clock', () => String(Date.now()), "Mutation 'add' uses Date.now"],
   ['counts in its module', () => String(counter++), 'A mutation is not deterministic'],
   ['throws', () => JSON.parse('{') as string, "Mutation 'add' threw"],
 ])('it shows a mutation that %s in one step', async (_, newId, expected) => {

@@ -74,9 +74,6 @@ interface Done {
   readonly update?: { readonly user: string; readonly space: string; readonly receipt: Receipt };
 }
 
-/** The mistakes that the guard of a device reports, and that no app makes on purpose. */
-const MISTAKES = ['mutation-not-deterministic', 'mutation-failed'];
-
 const show = (value: unknown): string => inspect(value, {
   depth: null, breakLength: Infinity, compact: true, maxArrayLength: null, maxStringLength: null,
 });
@@ -185,7 +182,7 @@ const rowsOf = <A extends AppDefinition>({ spaces }: Device<A>, app: A): unknown
 function mistakeIn<A extends AppDefinition>(
   world: MemoryWorld<A>, done: readonly Done[],
 ): Fault | undefined {
-  const report = world.reports.find(({ code }) => MISTAKES.includes(code));
+  const report = world.reports.find(({ code }) => code === 'mutation-failed');
   if (report) return { message: report.message, cause: report.cause };
   // No device runs the `server` rules, so only the outcome tells that one of them has thrown.
   for (const { update } of done) {

@@ -22,7 +22,7 @@ const promised = <T>(call: (done: Done<T>) => void): Promise<T> =>
 
 export class MemoryWorld<A extends AppDefinition> implements Devices<A> {
   readonly clock = new VirtualClock();
-  /** What the devices have reported. The guard tells of each mistake once. */
+  /** What the devices have reported. */
   readonly reports: OxbowError[] = [];
   /** Why the server has stopped. */
   failure: OxbowError | undefined;

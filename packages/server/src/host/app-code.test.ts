@@ -183,13 +183,12 @@ test('in production, a mutation that throws is logged once and counted by its co
 
 test('in development, a mutation is not rejected for the time that the checks of development take', async () => {
   const { serve, events } = site();
-  const RealDate = Date;
-  // The checks replace `Date`. Here they take for ever.
-  const after = (): void => { if (Date !== RealDate) spin(); };
-  const mutations = { spin: mutation({ args: unchecked<null>(), apply: () => undefined, server: { after } }) };
+  // The checks freeze the arguments. Here they take for ever.
+  const after = (_tx: unknown, args: object): void => { if (Object.isFrozen(args)) spin(); };
+  const mutations = { spin: mutation({ args: unchecked<object>(), apply: () => undefined, server: { after } }) };
   const { replica } = await serve(appOf(1, { mutations }), true);
   isEndless = true;
-  expect(await (await replica.open('open/a')).mutate.spin(null).until('committed')).toEqual({ kind: 'applied' });
+  expect(await (await replica.open('open/a')).mutate.spin({} as never).until('committed')).toEqual({ kind: 'applied' });
   expect(events('app-code-stopped')).toEqual([]);
 });
 

@@ -1,5 +1,5 @@
 /** One backend process, with a real replica on its own disk, clock and network. */
-import { Guard, OxbowError, type Tx } from '@oxbow/sdk/internal';
+import { OxbowError, type Tx } from '@oxbow/sdk/internal';
 import { BackendSpace } from '../../../../packages/sdk/src/features/backend/backend-space.js';
 import { joinSpaces } from '../../../../packages/sdk/src/features/multi-space/machine/joint-spaces.js';
 import { begin, reserveSpace } from '../../../../packages/sdk/src/features/multi-space/transact.js';
@@ -60,7 +60,6 @@ export class SimBackend {
       app, storage: this.#disk, clock: process.clock, joinSpaces, dev: true,
       transports: [network.transport(process, addresses)],
       entropy: { id: () => this.#random.uuid(), seed: () => this.#random.uint32() },
-      newGuard: (onReport) => new Guard(app, onReport),
       fallbackToMemory: false,
       onReport: (error) => this.#report(error),
     });

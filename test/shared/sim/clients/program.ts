@@ -3,7 +3,7 @@
  * and starts again. Everything that the replica receives and shows is checked.
  */
 import {
-  Guard, limits, OxbowError, TRANSACT, updateKey, type AppDefinition, type SpaceId, type Update,
+  limits, OxbowError, TRANSACT, updateKey, type AppDefinition, type SpaceId, type Update,
   type UpdateId,
 } from '@oxbow/sdk/internal';
 import { ReplicaHost } from '../../../../packages/sdk/src/host/replica-host.js';
@@ -216,7 +216,6 @@ export class SimProgram implements Viewer, Customer {
       dev: true,
       // If no update writes to several spaces, run without the code for that, as most apps do.
       joinSpaces: swarm.money.gifts > 0 || swarm.uploads?.shiftEveryMs ? joinSpaces : undefined,
-      newGuard: (onReport) => new Guard(app, onReport),
       onDropped: (open) => checkDropped(open, this.name),
       fallbackToMemory: false,
       onReport: (error) => {

@@ -5,7 +5,6 @@ import {
   defineApp, execute, mutation, reject, table, Tables, unchecked, withServerRules,
 } from '../index.js';
 import type { AppDefinition, Invocation } from '../index.js';
-import { Guard } from '../run/guard.js';
 
 const seen: [part: string, context: object][] = [];
 const note = <R>(part: string, context: object, result: R): R => {
@@ -85,13 +84,6 @@ describe('the context of a mutation', () => {
   it('has no claims and no time of the server outside `server`, even on the server', () => {
     pay(served, 'a', 'manager');
     expect(seen.at(-1)).toStrictEqual(['apply', { space: 'team' }]);
-  });
-
-  it('is no mistake for the guard of development', () => {
-    const reports: unknown[] = [];
-    const guard = new Guard(served, (error) => reports.push(error));
-    expect(pay(served, 'a', 'manager', { guard }).outcome).toEqual({ kind: 'applied' });
-    expect(reports).toEqual([]);
   });
 });
 

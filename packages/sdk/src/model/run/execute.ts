@@ -18,7 +18,6 @@ import type {
 import { brokenConstraint } from './constraints.js';
 import type { BrokenConstraint, Execution, Invocation, NamedSpaces } from './execution.js';
 import { freezeValue } from '../values/freeze.js';
-import type { Guard } from './guard.js';
 import * as modelLimits from '../values/limits.js';
 import { APPLIED } from './needs.js';
 import { parseArgs } from './parse-args.js';
@@ -47,8 +46,6 @@ interface Run {
   readonly context: MutationContext;
   /** The mutation's `server` rules. Undefined on a client, and if the mutation has none. */
   readonly server: { readonly rules: ServerRules; readonly context: ServerContext } | undefined;
-  /** Reports mistakes in the mutation. Undefined outside development. */
-  readonly guard: Guard | undefined;
   /** The other spaces that the mutation may use. Undefined if the mutation has no `spaces`. */
   readonly others: NamedSpaces | undefined;
   readonly onThrown: Invocation['onThrown'];
@@ -106,17 +103,14 @@ function executeParsed(
     context: invocation.serverContext ??
       { space, claims: undefined, serverNow: calledAt(invocation.update), isBackend: false },
   };
-  const guard = dev ? invocation.guard : undefined;
   const others = definition.spaces && invocation.others;
   transaction.others = others;
   const tx = new app.Tx(transaction);
   const run: Run = {
     app, name: invocation.update.name, transaction, tx, broken: undefined, definition,
-    context: { space }, server, guard, others, onThrown,
+    context: { space }, server, others, onThrown,
   };
-  let outcome = guard === undefined
-    ? outcomeOf(run, args)
-    : guard.watch(run.name, () => outcomeOf(run, args));
+  let outcome = outcomeOf(run, args);
   transaction.end();
   if (transaction.stoppedBy !== undefined) outcome = failed(transaction.stoppedBy);
   const isRejected = outcome.kind === 'rejected';
@@ -137,8 +131,7 @@ function outcomeOf(run: Run, args: Value): Outcome {
     }
   } catch (error) {
     const outcome = failed(error);
-    if (run.guard !== undefined) run.guard.failed(error);
-    else if (outcome.kind === 'rejected' && outcome.code === 'mutation-failed') run.onThrown?.(error);
+    if (outcome.kind === 'rejected' && outcome.code === 'mutation-failed') run.onThrown?.(error);
     return outcome;
   }
 }

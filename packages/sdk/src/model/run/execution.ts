@@ -1,7 +1,6 @@
 /** The input and the result of one execution of a mutation. */
 import type { Effect, Outcome, SpaceId, Update, Value } from '../../protocol/index.js';
 import type { ServerContext, SpacesOf } from '../define/definition.js';
-import type { Guard } from './guard.js';
 import type { ParsedArgs } from './parse-args.js';
 import type { ReadSet } from '../rows/reader.js';
 import type { Rejection } from '../define/rejection.js';
@@ -77,7 +76,7 @@ export interface Invocation {
   readonly side: 'client' | 'server';
   /** What the rules under `server` get. Default: no claims, and the author's time. */
   readonly serverContext?: ServerContext | undefined;
-  /** True in development. Then rows are frozen, and mistakes in mutations are reported. */
+  /** True in development. Then rows are frozen. */
   readonly dev: boolean;
   /**
    * The result of `parseArgs`, computed once for each update. Without it, every execution parses
@@ -89,7 +88,7 @@ export interface Invocation {
    * schemas of this version are then accepted.
    */
   readonly isBehind?: boolean | undefined;
-  /** Without a `guard`, this gets the error that makes the update fail with `mutation-failed`. */
+  /** This gets the error that makes the update fail with `mutation-failed`. */
   readonly onThrown?: ((error: unknown) => void) | undefined;
   /**
    * Set if the update must be rejected because another update was rejected that it needs
@@ -101,6 +100,4 @@ export interface Invocation {
    * mutation can use only the space in which it was called.
    */
   readonly others?: NamedSpaces | undefined;
-  /** Reports mistakes in mutations, such as a use of the clock (guard.ts). Only for development. */
-  readonly guard?: Guard | undefined;
 }

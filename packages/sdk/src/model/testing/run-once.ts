@@ -1,4 +1,6 @@
-/** Executes one mutation as the server would, for the tests of the rules that hold in every mode. */
+/**
+ * Executes one mutation as the server would, for the tests of the rules that hold in every mode.
+ */
 import type { ReplicaId, Row, Value } from '../../protocol/index.js';
 import { execute, keyText, Tables, type AppDefinition, type Execution } from '../index.js';
 

@@ -103,21 +103,13 @@ export const touchesOf = ({ runner, base, overlay }: Layers): Touches =>
   new Touches(runner.app, base, overlay);
 
 /**
- * Runs a new update of this replica. It is the last one in the log, so no other update is affected.
- * `ready` gets the result of the run before anything is changed, and may throw. `onWrite` is called
- * for each row that changes.
+ * Adds a new update of this replica, whose first run had this result. It is the last one in the
+ * log, so no other update is affected. `onWrite` is called for each row that changes.
  */
-export function runOnTop(
-  layers: Layers,
-  entry: LogEntry,
-  { ready, onWrite }: {
-    readonly ready: (run: Execution) => void;
-    readonly onWrite: (change: RowChange) => void;
-  },
+export function layOnTop(
+  { log, overlay, neighbours }: Layers, entry: LogEntry, run: Execution,
+  onWrite: (change: RowChange) => void,
 ): void {
-  const { runner, log, overlay, neighbours } = layers;
-  const run = neighbours?.run(layers, entry) ?? runner.run(entry, overlay.top);
-  ready(run);
   log.push(entry);
   // reason: no other code has this list yet, so it may be changed here. Only the empty list is
   // shared, and the loop does not write to an empty list.

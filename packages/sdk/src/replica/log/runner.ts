@@ -6,10 +6,11 @@ import {
   execute, migrateArgs, NO_EFFECTS, observe, parseArgs,
 } from '../../model/index.js';
 import type {
-  AppDefinition, Done, Execution, Guard, Inverse, NamedSpaces, Observed, ParsedArgs, Reader, ReadTx,
+  AppDefinition, Done, Execution, Inverse, NamedSpaces, Observed, ParsedArgs, Reader, ReadTx,
   TxCore,
 } from '../../model/index.js';
 import { findInverse } from '../../model/run/inverse.js';
+import { unwatched } from '../../model/run/watched-globals.js';
 import { errorMessage, OxbowError } from '../../protocol/index.js';
 import { withCure } from '../../protocol/data/with-cure.js';
 import { explain } from '../../protocol/data/explain.js';
@@ -30,6 +31,8 @@ const TOO_LARGE: Outcome = Object.freeze({ kind: 'rejected', code: 'limit-exceed
 const ON_FAILED_ROW: Outcome = Object.freeze({ kind: 'rejected', code: 'row-not-migrated' });
 
 const REPORT_PAUSE_MS = 60_000;
+/** There could be any number of different messages, because they may contain keys of rows. */
+const REPORTED_MAX = 1_000;
 
 /**
  * True while a mutation or a query runs. All spaces share this variable: a live query must not read
@@ -41,11 +44,10 @@ export interface RunnerConfig<A extends AppDefinition> {
   readonly app: A;
   /** The home of the updates. A runner of queries needs none. */
   readonly space?: string;
-  /** Freeze rows, and report mutations that are not deterministic. */
+  /** Freeze rows, and check and report more. */
   readonly dev: boolean;
-  readonly guard?: Guard | undefined;
   readonly migrations: Pick<RowMigrations, 'isBehind'>;
-  /** Without a guard, this is told of mutations that throw. */
+  /** This is told of mutations that throw. */
   readonly report?: (error: OxbowError) => void;
 }
 
@@ -53,18 +55,16 @@ export class Runner<A extends AppDefinition = AppDefinition> {
   readonly app: A;
   readonly dev: boolean;
   readonly #space: string | undefined;
-  readonly #guard: Guard | undefined;
   readonly #migrations: Pick<RowMigrations, 'isBehind'>;
   readonly #report: RunnerConfig<A>['report'];
-  /** For each mutation, the time of the last update whose error was reported. */
+  /** For each topic of `#threw`, the time of the last update whose error was reported. */
   readonly #reportedAt = new Map<string, number>();
 
-  constructor({ app, space, dev, guard, migrations, report }: RunnerConfig<A>) {
+  constructor({ app, space, dev, migrations, report }: RunnerConfig<A>) {
     this.#report = report;
     this.app = app;
     this.#space = space;
     this.dev = dev;
-    this.#guard = guard;
     this.#migrations = migrations;
   }
 
@@ -80,9 +80,8 @@ export class Runner<A extends AppDefinition = AppDefinition> {
     );
   }
 
-  parse(asked: Pick<Update, 'name' | 'version' | 'args'>): ParsedArgs {
-    const { name, version, args } = asked;
-    return this.#guard?.parse(asked) ?? parseArgs(this.app, name, version, args);
+  parse({ name, version, args }: Pick<Update, 'name' | 'version' | 'args'>): ParsedArgs {
+    return parseArgs(this.app, name, version, args);
   }
 
   /**
@@ -114,13 +113,12 @@ export class Runner<A extends AppDefinition = AppDefinition> {
     const refusal = entry.refusal ?? (update.context.sawFailedRow ? ON_FAILED_ROW : undefined);
     const parsed = (entry.parsed ??= this.parse(update));
     const { dev } = this;
-    const guard = this.#guard;
     const isBehind = this.#migrations.isBehind;
     const was = isRunning;
     isRunning = true;
     try {
       const execution = execute(this.app, reader, {
-        update, user, side: 'client', dev, parsed, refusal, guard, isBehind, others,
+        update, user, side: 'client', dev, parsed, refusal, isBehind, others,
         space: this.#space, onThrown: (cause) => this.#threw(update, cause),
       });
       if (fitsEntry(update, user, execution)) return execution;
@@ -130,12 +128,16 @@ export class Runner<A extends AppDefinition = AppDefinition> {
     }
   }
 
-  /** The rate follows the times of the updates, so a rebase never reports one of them again. */
+  /**
+   * The rate follows the times of the updates, so a rebase never reports one of them again. It is
+   * limited for each mutation, and in development for each message.
+   */
   #threw({ name, at }: Update, cause: unknown): void {
-    if (at < (this.#reportedAt.get(name) ?? -Infinity) + REPORT_PAUSE_MS) return;
-    this.#reportedAt.set(name, at);
     const message = `Mutation '${name}' threw, and had no effect: ${errorMessage(cause)}`;
-    this.#report?.(new OxbowError('mutation-failed', message, { cause }));
+    const topic = this.dev && this.#reportedAt.size < REPORTED_MAX ? message : name;
+    if (at < (this.#reportedAt.get(topic) ?? -Infinity) + REPORT_PAUSE_MS) return;
+    this.#reportedAt.set(topic, at);
+    unwatched(() => this.#report?.(new OxbowError('mutation-failed', message, { cause })));
   }
 
   /** Undefined if the update has nothing to undo. Errors: `bad-inverse`, `undo-unknown`. */

@@ -3,7 +3,7 @@
  * machine.ts must know about it: its data in memory (`SpaceReplica`), the writer of its records on
  * disk, and if its data moves or is stuck. *Own* updates were made in this browser or program.
  */
-import type { AppDefinition, Guard } from '../../model/index.js';
+import type { AppDefinition } from '../../model/index.js';
 import {
   isTabOf, OxbowError, PageStaging, tabId, updateKey,
   type ReplicaId, type SpaceId, type Summary, type Update, type UpdateId,
@@ -57,7 +57,6 @@ export interface OpenSpaceConfig<A extends AppDefinition> {
   /** Default: the only tab, which writes to the disk. */
   readonly place?: Place | undefined;
   readonly dev: boolean;
-  readonly guard: Guard | undefined;
   /** Set if the app has mutations that write to several spaces. */
   readonly neighbours?: Neighbours | undefined;
   readonly identity: Identity;
@@ -152,7 +151,7 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
   #links = 0;
 
   constructor(config: OpenSpaceConfig<A>) {
-    const { app, space, replica, user, dev, guard, reading, owner, now, place } = config;
+    const { app, space, replica, user, dev, reading, owner, now, place } = config;
     const { tabNumber, isLeaderTab } = place ?? { tabNumber: 0, isLeaderTab: true };
     this.space = space;
     this.tabNumber = tabNumber;
@@ -160,7 +159,7 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
     this.#layout = isLeaderTab ? reading.layout : UNKEPT;
     this.#owner = owner;
     this.replica = new SpaceReplica({
-      app, space, replica, user, dev, guard, isLeaderTab,
+      app, space, replica, user, dev, isLeaderTab,
       tabNumber: isLeaderTab ? tabNumber : undefined,
       neighbours: config.neighbours, identity: config.identity,
       stored: reading.stored, owner: this.#asOwner(),

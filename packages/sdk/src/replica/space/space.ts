@@ -8,14 +8,13 @@
  */
 import { freezeResult } from '../../model/values/freeze.js';
 import { sameValue, TRANSACT } from '../../model/index.js';
-import type { AppDefinition, Execution, Observed, Reader, ReadTx, Tables } from '../../model/index.js';
+import type { AppDefinition, Observed, Reader, ReadTx, Tables } from '../../model/index.js';
 import { hashOfRow } from '../../model/rows/failed-rows.js';
 import { isOutdatedUndo } from '../../model/run/needs.js';
 import {
   droppedHistory, isDroppedHistory, isForeign, OxbowError, realHistory, updateKey,
 } from '../../protocol/index.js';
 import { explain } from '../../protocol/data/explain.js';
-import { awaitedMax } from '../../protocol/data/limits.js';
 import { calledAt } from '../../protocol/index.js';
 import type {
   BaseSnapshot, CommitEntry, Delays, Effect, Holder, LastCommits, LedgerLine, Mark, Outcome,
@@ -30,7 +29,7 @@ import { newListeners } from '../primitives/listeners.js';
 import { lastCommitsOf } from './last-commits.js';
 import { LiveQueries, type LiveQuery, type View } from './live.js';
 import type { LogEntry } from '../log/log.js';
-import { runOnTop } from '../log/rebase.js';
+import { layOnTop } from '../log/rebase.js';
 import type { RowChange } from '../log/overlay.js';
 import { settledReceipt, UpdateReceipt } from '../log/receipt.js';
 import type { Receipt } from '../log/receipt.js';
@@ -46,9 +45,7 @@ import { OwnStages } from './stages.js';
 import { SpaceState, type StateConfig } from './state.js';
 import { checkUndo, takeBack, undoneAgain } from './taking-back.js';
 import type { SpaceInsides } from './space-insides.js';
-import {
-  checkedEntry, dropStrippedArgs, mustHaveRoom, noteFailedRow, noteNeeds, type Call,
-} from './writing.js';
+import { firstRun, mustHaveRoom, noteFailedRow, type Call } from './writing.js';
 
 /** Set if this call of a mutation undoes or repeats an update. */
 interface Again extends Pick<Call, 'formerly' | 'lostAt' | 'lostIn' | 'follows' | 'retries'> {
@@ -156,24 +153,17 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
    * Runs a mutation and logs the call as an update. The app sees the result at once. `now`: ms
    * since 1970. `again`: only for `undo` and `retry`. Errors: `args-invalid` and similar codes for
    * arguments that the schema refuses, `mutation-unknown`, `bad-value`, `value-too-large`,
-   * `args-too-large`, `too-many-pending`, `too-many-needed`, `mutate-in-query`, `app-outdated`.
+   * `args-too-large`, `too-many-pending`, `too-many-needed`, `mutate-in-query`, `app-outdated`,
+   * `mutation-not-deterministic`.
    */
   mutate(name: string, args: Value, now: number, again: Again = {}): Receipt {
     const { undoes } = again;
     const state = this.#state;
-    const { layers } = state;
 
     // Check the call, run it on top of everything known, and add the update to the log. An error
     // leaves everything as it was.
-    const entry = checkedEntry(state, { ...again, name, args, now });
-    const maySeenBeCut = entry.update.context.seen?.length === awaitedMax;
-    const withNeeds = noteNeeds(layers, entry, undoes);
-    const ready = (run: Execution): void => {
-      // An undo gives stored rows back, with the fields of newer releases.
-      if (undoes === undefined) dropStrippedArgs(layers, entry, run);
-      withNeeds?.(run);
-    };
-    runOnTop(layers, entry, { ready, onWrite: this.#onWrite });
+    const { entry, execution, maySeenBeCut } = firstRun(state, { ...again, name, args, now });
+    layOnTop(state.layers, entry, execution, this.#onWrite);
     noteFailedRow(entry);
     state.nextSeq += 1;
     state.clock.saw(entry.update.lamport);

@@ -8,7 +8,7 @@ import { freezeValue, OUTCOME_TABLE, outcomeIn, Refusals, Tables } from '../../m
 import { APPLIED, standingWith } from '../../model/run/needs.js';
 import { indexesOf } from '../../model/rows/tables.js';
 import { isDroppedHistory, OxbowError, updateKey } from '../../protocol/index.js';
-import type { AppDefinition, Guard, Standing } from '../../model/index.js';
+import type { AppDefinition, Standing } from '../../model/index.js';
 import type {
   CommitEntry, Context, LedgerLine, Mark, ReplicaId, Row, SpaceId, Summary, Update, UpdateId,
 } from '../../protocol/index.js';
@@ -58,9 +58,8 @@ export interface StateConfig<A extends AppDefinition> {
   readonly isLeaderTab?: boolean;
   /** The user in whose name own updates run. */
   readonly user: string | null;
-  /** Freeze rows, and report mutations that are not deterministic. */
+  /** Freeze rows, and check and report more. */
   readonly dev: boolean;
-  readonly guard?: Guard | undefined;
   readonly report?: ((error: OxbowError) => void) | undefined;
   /** Set if the app has mutations that write to several spaces. */
   readonly neighbours?: Neighbours | undefined;
@@ -153,14 +152,14 @@ export class SpaceState<A extends AppDefinition> implements Holding {
   } | undefined;
 
   constructor(config: StateConfig<A>) {
-    const { app, space, replica, user, dev, guard, stored, report = () => undefined } = config;
+    const { app, space, replica, user, dev, stored, report = () => undefined } = config;
     const { neighbours } = config;
     this.space = space;
     this.dev = dev;
     this.identity = config.identity;
     this.user = user;
     this.migrations = new RowMigrations(app, report);
-    this.runner = new Runner({ app, space, dev, guard, report, migrations: this.migrations });
+    this.runner = new Runner({ app, space, dev, report, migrations: this.migrations });
     const head = stored?.head;
     this.ids = new OwnIds(head ?? { replica }, 'tabNumber' in config ? config.tabNumber : 0);
     this.isLeaderTab = config.isLeaderTab ?? true;

@@ -1,5 +1,6 @@
 /** Runs a call without making an update of it. Only features use this, so pages may not load it. */
 import type { AppDefinition, Execution, Reader } from '../../model/index.js';
+import { mustBeDeterministic } from '../../model/run/first-run.js';
 import type { LogEntry } from '../log/log.js';
 import type { SpaceState } from './state.js';
 import { checkedEntry, type Call } from './writing.js';
@@ -8,7 +9,9 @@ import { checkedEntry, type Call } from './writing.js';
 export function runOnTrial<A extends AppDefinition>(
   state: SpaceState<A>, call: Call, rows: Reader = state.layers.overlay.top,
 ): { readonly entry: LogEntry; readonly execution: Execution } {
-  const entry = checkedEntry(state, call);
   const { runner, layers } = state;
-  return { entry, execution: runner.run(entry, rows, layers.neighbours?.onTop(layers)) };
+  return mustBeDeterministic(runner, call.name, () => {
+    const entry = checkedEntry(state, call);
+    return { entry, execution: runner.run(entry, rows, layers.neighbours?.onTop(layers)) };
+  });
 }

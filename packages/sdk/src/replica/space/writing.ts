@@ -6,6 +6,7 @@ import { isBuiltIn } from '../../model/define/form.js';
 import { copyValue } from '../../model/index.js';
 import type { AppDefinition, Execution, Inverse, ParsedArgs, Reader } from '../../model/index.js';
 import { SeenRows } from '../../model/rows/seen-rows.js';
+import { mustBeDeterministic } from '../../model/run/first-run.js';
 import { withoutStripped } from '../../model/run/stripped-args.js';
 import { copiedUnits } from '../../model/values/copy.js';
 import { encodeUpdate, OxbowError, wholeMs } from '../../protocol/index.js';
@@ -39,6 +40,36 @@ export interface Call {
   /** What a retry adds to its context. See `contextOfRetry`. */
   readonly follows?: Partial<Update['context']>;
   readonly retries?: Needs['retries'];
+}
+
+export interface NewUpdate {
+  readonly entry: LogEntry;
+  readonly execution: Execution;
+  /** True if the update may not name all the updates of peers that its author has seen. */
+  readonly maySeenBeCut: boolean;
+}
+
+/**
+ * Checks the call, and runs it on top of everything known, without adding it to the log. Errors:
+ * those of `SpaceReplica.mutate`.
+ */
+export function firstRun<A extends AppDefinition>(
+  state: SpaceState<A>, call: Call & { readonly undoes?: Undone | undefined },
+): NewUpdate {
+  const { runner, layers } = state;
+  const { name, undoes } = call;
+  return mustBeDeterministic(runner, name, () => {
+    const entry = checkedEntry(state, call);
+    const maySeenBeCut = entry.update.context.seen?.length === limits.awaitedMax;
+    // The other spaces must know during the first run that this is an undo (predecessors.ts).
+    if (undoes) entry.update = { ...entry.update, needs: needsOf([], 'reject', undoes) };
+    const execution =
+      layers.neighbours?.run(layers, entry) ?? runner.run(entry, layers.overlay.top);
+    // An undo gives stored rows back, with the fields of newer releases.
+    if (undoes === undefined) dropStrippedArgs(layers, entry, execution);
+    noteNeeds(layers, entry, execution, undoes);
+    return { entry, execution, maySeenBeCut };
+  });
 }
 
 /** Creates the next update. Errors: those of `SpaceReplica.mutate`. */
@@ -99,25 +130,18 @@ export function mustHaveRoom(
   throw misuse('too-many-pending', explain(() => `More than ${limits.ownPendingMax} updates wait. Sync first.`));
 }
 
-/**
- * Returns a function that must get the result of the first run. It writes into the update on which
- * other uncommitted updates that run has depended. Returns undefined if nothing has to be written.
- */
-export function noteNeeds(
-  layers: Layers, entry: LogEntry, undoes: Undone | undefined,
-): ((run: Execution) => void) | undefined {
+/** Writes into a new update on which other uncommitted updates its first run has depended. */
+function noteNeeds(
+  layers: Layers, entry: LogEntry, run: Execution, undoes: Undone | undefined,
+): void {
   const { parsed } = entry;
   const { ifNeededIsRefused: policy = 'keep' } = parsed?.kind === 'ready' ? parsed.definition : {};
-  if (policy === 'keep' && undoes === undefined) return undefined;
-  // The other spaces must know during the first run that this is an undo (predecessors.ts).
-  if (undoes) entry.update = { ...entry.update, needs: needsOf([], 'reject', undoes) };
-  return (run) => {
-    const met = policy === 'keep' ? [] : builtOn(layers, run, Infinity);
-    const needs = needsOf(met, policy === 'keep' ? 'reject' : policy, undoes);
-    if (needs) entry.update = { ...entry.update, needs: { ...entry.update.needs, ...needs } };
-    const ofOthers = met.flatMap(({ own, update }) => (own ? [] : update));
-    entry.update = withNeededNamed(entry.update, ofOthers);
-  };
+  if (policy === 'keep' && undoes === undefined) return;
+  const met = policy === 'keep' ? [] : builtOn(layers, run, Infinity);
+  const needs = needsOf(met, policy === 'keep' ? 'reject' : policy, undoes);
+  if (needs) entry.update = { ...entry.update, needs: { ...entry.update.needs, ...needs } };
+  const ofOthers = met.flatMap(({ own, update }) => (own ? [] : update));
+  entry.update = withNeededNamed(entry.update, ofOthers);
 }
 
 /**
@@ -125,7 +149,7 @@ export function noteNeeds(
  * that the update overwrites has it already: a page may save a row with a field of a newer release,
  * whose server would erase that field if it didn't get it back.
  */
-export function dropStrippedArgs(layers: Layers, entry: LogEntry, run: Execution): void {
+function dropStrippedArgs(layers: Layers, entry: LogEntry, run: Execution): void {
   const { parsed, update } = entry;
   if (parsed?.kind !== 'ready' || parsed.definition.args === undefined) return;
   let overwritten: SeenRows | undefined;

@@ -4,7 +4,6 @@
  * reasons why updates needed new ids.
  */
 import type { AppDefinition } from '../../model/index.js';
-import { Guard } from '../../model/run/guard.js';
 import type {
   CommitEntry, OxbowError, ReplicaId, SpaceId, Update,
 } from '../../protocol/index.js';
@@ -26,12 +25,9 @@ export class OneSpace<A extends AppDefinition> {
   space: SpaceReplica<A>;
   #isTurnAsked = false;
   #now = 1000;
-  readonly #isGuarded: boolean;
 
-  /** `isGuarded`: mistakes in mutations are reported in `errors`. */
-  constructor(app: A, replica = 'me', isGuarded = false) {
+  constructor(app: A, replica = 'me') {
     this.app = app;
-    this.#isGuarded = isGuarded;
     this.space = this.#open(replicaId(replica));
   }
 
@@ -78,7 +74,6 @@ export class OneSpace<A extends AppDefinition> {
     };
     const space = new SpaceReplica<A>({
       app: this.app, space: SPACE, replica, user: 'ann', dev: true, owner,
-      guard: this.#isGuarded ? new Guard(this.app, owner.report) : undefined,
       stored: this.stored.read(),
     });
     assertReplicaAfterCalls(space);

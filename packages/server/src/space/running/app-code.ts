@@ -3,9 +3,7 @@
  * migrations, reports and queries. Such code may never end, so the host can stop it. It only reads
  * and collects results, so a stop leaves nothing half done (docs/internals/app-code.md).
  */
-import {
-  copiedValues, frozenValues, type Guard, type SpaceId, type UpdateId,
-} from '@oxbow/sdk/internal';
+import { copiedValues, frozenValues, type SpaceId, type UpdateId } from '@oxbow/sdk/internal';
 
 /** Names a run for the log, and for the next process if this one has to end. */
 export interface AppCall {
@@ -45,8 +43,7 @@ export const INDEX_UNITS = 1_000;
 export interface AppCodeParts {
   /** Default: nothing is ever stopped. */
   readonly asApp?: AsApp | undefined;
-  /** Set in development. */
-  readonly guard?: Guard | undefined;
+  readonly dev?: boolean | undefined;
   readonly limitMs: number;
   readonly indexUnits?: number | undefined;
   /** The time for timeouts. */
@@ -114,18 +111,16 @@ export class AppCode {
     if (this.#isRunning) return { kind: 'done', result: run(this.#isChecked) };
     const known = this.#remembered.size === 0 ? undefined : this.#rememberedOf(call);
     if (known !== undefined) return known;
-    const { guard, indexUnits = INDEX_UNITS } = this.#parts;
+    const { dev, indexUnits = INDEX_UNITS } = this.#parts;
     this.#isRunning = true;
     this.#unitsLeft = indexUnits;
     let ran: Ran<T> | undefined;
     try {
-      ran = guard === undefined
-        ? this.#unchecked(call, limitMs, run) : this.#inDevelopment(call, limitMs, run, guard);
+      ran = dev ? this.#inDevelopment(call, limitMs, run) : this.#unchecked(call, limitMs, run);
     } catch (error) {
       if (!this.isVoid) throw error;
     } finally {
       this.#isRunning = false;
-      guard?.reset();
     }
     const unfinished = this.#unfinished;
     this.#unfinished = undefined;
@@ -139,14 +134,14 @@ export class AppCode {
    * The checks of development can make a run fifteen times as slow, and must not get it stopped.
    * So most of the time is kept for a run without them.
    */
-  #inDevelopment<T>(call: AppCall, limitMs: number, run: Run<T>, guard: Guard): Ran<T> {
+  #inDevelopment<T>(call: AppCall, limitMs: number, run: Run<T>): Ran<T> {
     const { asApp = plainly } = this.#parts;
     this.#isChecked = true;
-    const ran = asApp(call, Math.ceil(limitMs * CHECKED_SHARE), () => (guard.reset(), run(true)));
+    const ran = asApp(call, Math.ceil(limitMs * CHECKED_SHARE), () => run(true));
     if (!isTooSlow(ran)) return ran;
     this.#isChecked = false;
     const leftMs = Math.ceil(limitMs * (1 - CHECKED_SHARE));
-    return this.#unchecked(call, leftMs, () => (guard.reset(), run(false)));
+    return this.#unchecked(call, leftMs, run);
   }
 
   /**
