@@ -46,7 +46,7 @@ test('the guide calls with curl, a webhook and an agent, and its rendered page g
     const { html, items } = await render(origin, 'dev:ann');
     const replica = await openReplica({ app: shop, storage: memory(), sync: [server(url, { token: 'dev:ann' })] });
 
-    await import('../../features/text/dom.ts');
+    await import('../../test/features/text/dom.ts');
     const { hydrateRoot } = await import('react-dom/client');
     const element = Object.assign(document.createElement('div'), { innerHTML: html });
     const rendered = element.querySelector('li');

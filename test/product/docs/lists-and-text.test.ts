@@ -64,7 +64,7 @@ test('the first example of the page on text shares a textarea with another user'
   const [app = '', editor = ''] = [...page.matchAll(/```js\n([\s\S]*?)```/g)].map(([, code]) => code);
   writeFileSync(join(folder, 'description.js'), app);
   writeFileSync(join(folder, 'first.mjs'), `
-    import '../../features/text/dom.ts';
+    import '../../test/features/text/dom.ts';
     import { testServer } from '@oxbow/server/testing';
     import app from './description.js';
     const server = await testServer({ app, rights: () => ['team'] });
@@ -83,7 +83,7 @@ test('the first example of the page on text shares a textarea with another user'
 
 test('the recipes for documents import Markdown, keep a comment through a restored version, and export', async () => {
   writeFileSync(join(folder, 'documents.mjs'), `
-    import '../../features/text/dom.ts';
+    import '../../test/features/text/dom.ts';
     import { openText } from '@oxbow/sdk/text';
     import { testServer } from '@oxbow/server/testing';
     import { createElement, StrictMode } from 'react';

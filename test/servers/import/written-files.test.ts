@@ -28,7 +28,7 @@ const Task = z.object({
   done: z.boolean().default(false),
   points: z.coerce.number().optional(),
   due: z.coerce.date().optional(),
-  price: z.number().transform((euros) => euros * 100).optional(),
+  price: z.number().transform(Math.round).optional(),
   steps: z.array(z.object({ text: z.string(), isOpen: z.boolean().default(true) })).optional(),
   // These take any value, so that only their indexes can refuse one.
   rank: z.custom<string>().optional(),
@@ -160,14 +160,15 @@ it('a row is either stored exactly as `put` stores it, or refused because `put` 
 });
 
 it('an export stays as it is, and so do rows with --unchecked, but an older app version does not skip the schema', async () => {
-  await load([task({ id: 'A', price: 2 })], { space: 'original', appVersion: 1 });
-  const stored = [{ id: 'a', done: false, price: 200 }];
+  await load([task({ id: 'A', price: 2.4 })], { space: 'original', appVersion: 1 });
+  const stored = [{ id: 'a', done: false, price: 2 }];
   expect(await rowsIn('original')).toEqual(stored);
-  const exported = JSON.parse(await operate('space/rows?name=original'));
+  const raw = { id: 'A', price: 2.4, secret: 1 };
+  await load([task(raw)], { space: 'raw', unchecked: true });
+  expect(await rowsIn('raw')).toEqual([raw]);
+  const exported = JSON.parse(await operate('space/rows?name=raw'));
   await load([exported], { space: 'copy' });
-  expect(await rowsIn('copy')).toEqual(stored);
-  await load([task({ id: 'A', secret: 1 })], { space: 'raw', unchecked: true });
-  expect(await rowsIn('raw')).toEqual([{ id: 'A', secret: 1 }]);
+  expect(await rowsIn('copy')).toEqual([raw]);
 
   const added = [{ ...exported, row: { id: 'a', done: true }, first: true, lines: 1 }, task({ id: 'b' })];
   await expect(load(added, { space: 'added' })).rejects.toThrow(/^Line 2 .* would change/);

@@ -264,18 +264,18 @@ function refuseGuests(
 }
 
 /**
- * Returns the reason if nothing can be booked under this id, or undefined if the id is free. When
- * somebody else cancels a booking, a note for its owner is stored under the booking's id, and a new
- * booking with this id deletes the note. So until the owner has read the note, only the owner can
- * use the id.
+ * When somebody else cancels a booking, a note for its owner is stored under the booking's id, and
+ * a new booking with this id deletes the note. So until the owner has read the note, only the owner
+ * can use the id.
  */
-function refuseId(tx: Lookup, id: string) {
-  if (tx.booking.has(id)) return reject('booking-exists', { id });
-  const isOwn = (tx.cancelled.get(id)?.by ?? tx.user) === tx.user;
-  return isOwn ? undefined : reject('cancelled-unread', { id });
-}
+const isNew = (tx: Lookup, { id }: Pick<Booking, 'id'>): boolean =>
+  !tx.booking.has(id) && (tx.cancelled.get(id)?.by ?? tx.user) === tx.user;
 
-const isNew = (tx: Lookup, { id }: Pick<Booking, 'id'>): boolean => refuseId(tx, id) === undefined;
+/** Returns the reason if nothing can be booked under this id, or undefined if the id is free. */
+function refuseId(tx: Lookup, id: string) {
+  if (isNew(tx, { id })) return undefined;
+  return reject(tx.booking.has(id) ? 'booking-exists' : 'cancelled-unread', { id });
+}
 
 type Worded = Pick<Booking, 'id' | 'title' | 'isPrivate'> & Partial<Pick<Booking, 'notes'>>;
 
