@@ -565,7 +565,8 @@ export const calendar = defineApp({
         const hands = Object.fromEntries(partsIn(to).map((part) => [part, tx.user]));
         const changedBy = { ...was.changedBy, ...hands, place: tx.user };
         const revised = revisionAfterMove(tx, was);
-        tx.booking.update(id, { ...to, moveId: moveId ?? REMOVE, changedAt, changedBy, ...revised });
+        const mark: string | typeof REMOVE = moveId ?? REMOVE;
+        tx.booking.update(id, { ...to, moveId: mark, changedAt, changedBy, ...revised });
         engage(tx, { ...was, ...to });
         tellOfMove(tx, was, { ...was, ...to });
       },

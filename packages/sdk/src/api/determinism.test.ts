@@ -28,8 +28,10 @@ const refusal = (used: string): unknown => expect.objectContaining({
   message: expect.stringContaining(`Mutation 'add' uses ${used}`),
 });
 
+const output = globalThis.console;
+
 const globals = (): unknown[] => [
-  Date, Date.prototype.constructor, Math.random, crypto.randomUUID, performance.now, setTimeout, fetch, console.log,
+  Date, Date.prototype.constructor, Math.random, crypto.randomUUID, performance.now, setTimeout, fetch, output.log,
   randomUUID, String.prototype.localeCompare, Object.getOwnPropertyDescriptor(Intl.Collator.prototype, 'compare')?.get,
 ];
 
@@ -116,10 +118,10 @@ describe.each(MODES)('in %s', (_mode, dev) => {
 
   it('an error tracker may note the time of a logged line, and of a report', async () => {
     const lines: unknown[] = [];
-    const log = vi.spyOn(console, 'log').mockImplementation((line) => void lines.push([line, Date.now()]));
+    const log = vi.spyOn(output, 'log').mockImplementation((line) => void lines.push([line, Date.now()]));
     onTestFinished(() => log.mockRestore());
     const { add, reports } = await spaceWith(dev, () => {
-      console.log('adding');
+      output.log('adding');
       throw new TypeError('a slip');
     });
     expect(add().outcome).toMatchObject({ code: 'mutation-failed' });
