@@ -276,7 +276,7 @@ export interface StateStore extends GroupStore {
   spacesWith(table: string, done: (spaces?: readonly SpaceId[], error?: Error) => void): void;
   /**
    * Takes a snapshot that includes all earlier calls of `apply`. `withPast`: it also has the past
-   * of the rows, which older programs cannot read. Default: false.
+   * of the rows. Default: false.
    */
   exportState(
     done: (snapshot: StateExport | undefined, error?: Error) => void, withPast?: boolean,
