@@ -27,6 +27,7 @@ import { OwnIds } from '../identity/own-ids.js';
 import { Conflicts } from '../outcomes/conflict.js';
 import { RecentLog } from '../log/recent-log.js';
 import { LamportClock } from '../log/lamport-clock.js';
+import { keptCommitsWith } from '../log/kept-by-id.js';
 import { Ledger } from '../log/ledger.js';
 import { RowMigrations } from '../log/row-migrations.js';
 import { isSameWish, TentativeLog } from '../log/log.js';
@@ -393,6 +394,8 @@ export class SpaceState<A extends AppDefinition> implements Holding {
     const needs = neededBy?.update.needs;
     if (held && !isAnother) return standingWith(id, held.execution.outcome, needs);
     const standing = this.refusals.standingOf(id, needs);
+    // An imported undo may be here before its update, whose outcome is then still open.
+    if (standing === 'changed' && !this.#isCommitted(id)) return 'stands';
     if (standing !== 'unknown' || !neededBy) return standing;
     if (!neededBy.own || !needs?.undoes) {
       return held ? standing : this.#standingByRows(id, neededBy.update);
@@ -400,6 +403,12 @@ export class SpaceState<A extends AppDefinition> implements Holding {
     // The server remembers more outcomes than a device does after a snapshot or a restart. Until it
     // has decided, an undo stays as it was shown, so that no part of its step comes back.
     return neededBy.refusal ?? this.conflicts.get(id) ? 'unknown' : 'stands';
+  }
+
+  /** True if a commit has settled this id, or the update that had it before a reissue. */
+  #isCommitted(id: UpdateId): boolean {
+    return id.seq <= this.settledSeq(id.replica) || this.ids.moved.has(updateKey(id))
+      || keptCommitsWith(id, this).length > 0;
   }
 
   /**
