@@ -133,6 +133,11 @@ export interface Certificate {
   /** By the server's clock, ms since 1970. */
   readonly issuedAt: number;
   readonly endsAt: number;
+  /**
+   * Of two certificates for one replica, the one with the higher rank is newer. The default is
+   * `issuedAt`, which is too low after the server's clock was set back.
+   */
+  readonly rank?: number | undefined;
   /** The operator lets this user vouch for the devices of other users. Default: false. */
   readonly mayVouch?: boolean | undefined;
   /** The nodes keep updates while the space cannot commit (keep.ts). Default: false. */
@@ -288,6 +293,7 @@ function readCertificate(fields: Fields, whole: string): Certificate {
     appVersion: integer(fields.appVersion, 'appVersion'),
     issuedAt: integer(fields.issuedAt, 'issuedAt', 0, limits.atMax),
     endsAt: integer(fields.endsAt, 'endsAt', 0, limits.atMax),
+    ...(fields.rank !== undefined && { rank: integer(fields.rank, 'rank', 0, limits.atMax) }),
     mayVouch: fields.mayVouch === true,
     ...(fields.isKept === true && { isKept: true }),
   };

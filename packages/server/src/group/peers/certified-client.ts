@@ -196,8 +196,20 @@ export class CertifiedClient implements Present {
     if (holder === undefined) return undefined;
     const text = encodeCertificate({
       ...holder, space, right, ...(this.#certifier.isKeeping === true && { isKept: true }),
+      rank: this.#raisedRank(space, holder.issuedAt),
     });
     return { kind: 'certificate', text, signature: this.#certifier.sign(signableCertificate(text)) };
+  }
+
+  /**
+   * Undefined if the date alone outranks the certificate that the client has shown as its own. The
+   * date itself stays true, because the end of a certificate and its revocation depend on it.
+   */
+  #raisedRank(space: SpaceId, issuedAt: number): number | undefined {
+    const shown = this.#shown.get(keyOf(space, this.replica));
+    if (shown === undefined || shown.vouched !== undefined) return undefined;
+    const rank = (shown.rank ?? shown.issuedAt) + 1;
+    return rank > issuedAt ? rank : undefined;
   }
 
   /** Undefined if the token gives no right by itself. */
@@ -234,21 +246,21 @@ export class CertifiedClient implements Present {
   }
 
   /**
-   * The client shows the certificate of a replica whose updates it brings. One that is not valid,
-   * or no longer, is ignored.
+   * The client shows the certificate of a replica whose updates it brings, or its own if that
+   * outranks the one that it was sent. Returns undefined if it is not valid, or no longer.
    */
-  show({ text, signature }: CertificateMessage): void {
+  show({ text, signature }: CertificateMessage): Certificate | undefined {
     const certificate = decodeCertificate(text);
     const { byServer, others } = proofOf(certificate, { text, signature });
     const isValid = certificate.app === this.#node.config.app.name && this.#isOurs(byServer)
       && others.every((check) => this.#certifier.isSigned(check));
-    if (!isValid) return;
+    if (!isValid) return undefined;
     const { space, replica } = certificate;
     this.#shown.delete(keyOf(space, replica));
     this.#shown.set(keyOf(space, replica), certificate);
     const [oldest] = this.#shown.keys();
-    if (this.#shown.size <= limits.certificatesMax || oldest === undefined) return;
-    this.#shown.delete(oldest);
+    if (this.#shown.size > limits.certificatesMax && oldest) this.#shown.delete(oldest);
+    return certificate;
   }
 
   /**

@@ -330,6 +330,9 @@ export class ServerLinks<A extends AppDefinition> {
         const { text, signature } = message;
         const { space } = certificate;
         certificates.keep({ certificate, signed: { text, signature } }, machine.spaces.get(space));
+        // The server's clock was set back. It answers with one that outranks what we have.
+        const newest = certificates.of(space, certificate.replica)?.signed;
+        if (newest && newest.text !== text) this.say(link, { kind: 'certificate', ...newest });
         spaces.get(space)?.setForbidden(false);
         certified();
         spaces.get(space)?.freeOwnUpdates();

@@ -222,8 +222,8 @@ function recordOf(known: Certified): PersistOp {
  * Of two certificates for one replica, the higher one counts. The server's beats a voucher's, and
  * one for the space itself beats a pattern of the same age.
  */
-export const rankOf = ({ issuedAt, vouched, pattern }: Certificate): number =>
-  issuedAt - (vouched === undefined ? 0 : limits.atMax + 1) - (pattern === undefined ? 0 : 0.5);
+export const rankOf = ({ issuedAt, rank = issuedAt, vouched, pattern }: Certificate): number =>
+  rank - (vouched === undefined ? 0 : limits.atMax + 1) - (pattern === undefined ? 0 : 0.5);
 
 const newer = (former: Certified | undefined, next: Certified): Certified =>
   (former !== undefined && rankOf(former.certificate) >= rankOf(next.certificate) ? former : next);
