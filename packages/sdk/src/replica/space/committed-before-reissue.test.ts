@@ -85,6 +85,39 @@ describe('an own reissued update that is committed under its first id', () => {
   });
 });
 
+/** The ledger of a snapshot only says that the first number is used, perhaps by a copy's update. */
+describe('an own reissued update whose first number is settled by a snapshot', () => {
+  function afterSnapshot() {
+    const { one, receipt, original } = afterReissue();
+    one.space.receiveBase({
+      history: 'h', csn: 1, at: 10, lamport: 1, outcomesSince: 0,
+      ledger: [{ ...original.id, user: 'ann' }],
+      pages: [{ table: 'tally', hash: 'x', rows: [['n', { id: 'n', value: 5 }]] }],
+    });
+    const [reissue] = one.space.tentative;
+    return { one, receipt, reissue: reissue as Update };
+  }
+
+  it.each([
+    ['has run it before', 5, []],
+    ["has run a copy's update instead", 10, [{ table: 'tally', key: 'n', row: { id: 'n', value: 10 } }]],
+  ])('is shown as pending until the server answers that it %s', (_, total, effects) => {
+    const { one, receipt, reissue } = afterSnapshot();
+    expect(receipt.stage).toBe('saved');
+    expect(tallyIn(one)).toBe(10);
+    one.commit(committed(2, reissue, { effects }));
+    expect(receipt.stage).toBe('committed');
+    expect(tallyIn(one)).toBe(total);
+  });
+
+  it('becomes a conflict if it was undone meanwhile and had run before', () => {
+    const { one, receipt, reissue } = afterSnapshot();
+    one.space.undo(receipt.id, 2_000);
+    one.commit(committed(2, reissue));
+    expect(one.space.conflicts().map(({ changed }) => changed)).toEqual(['undo']);
+  });
+});
+
 describe("another device's update that is committed under another id", () => {
   const original = foreign(['laptop', 1, 1], ['add', { by: 5 }]);
   const reissue = { ...original, id: { replica: replicaId('anew'), seq: 1 }, formerly: original.id };
