@@ -6,6 +6,7 @@ import type { CommitEntry, SpaceId } from '@oxbow/sdk/internal';
 import { MAP_SPACE } from '../cluster/placement/map-space.js';
 import { silentLogger } from '../drivers/process/log.js';
 import type { StateExport } from '../snapshots/state-transfer.js';
+import { coverageEffect } from '../space/ledger/outcomes.js';
 import type { SpaceEntries, StateStore } from '../space/store/state-store.js';
 import { apply, close, entry, gone, load, mustLoad, opened, put, readPast, space } from '../space/testing/store-calls.js';
 import type { LmdbStore } from '../store/lmdb/lmdb-store.js';
@@ -211,4 +212,16 @@ test('a large copy goes on when the file is written anew meanwhile', async () =>
   await first;
   expect(await disk.round(7)).toBe('copied');
   expect((await mustLoad(disk.states.store(NEW), BUSY)).rows).toHaveLength(642);
+});
+
+test('a copy keeps the same commits as its source, even if the source has lost one that was not covered', async () => {
+  const disk = await new Disk().fill();
+  expect(await disk.round()).toBe('prepared');
+  await apply(disk.one, 2, [{ space: BUSY, entries: changes(5, 1) }], 200);
+  const coverage = coverageEffect({ since: 0, through: 1 });
+  await apply(disk.one, 3, [{ space: BUSY, entries: [entry(6, { effects: [coverage] })] }], 210);
+  await disk.seal();
+  expect(await disk.round(7)).toBe('copied');
+  const { entries } = await mustLoad(disk.states.store(NEW), BUSY);
+  expect(entries.map(({ csn }) => csn)).toEqual([4, 5, 6]);
 });

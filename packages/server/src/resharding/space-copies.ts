@@ -195,7 +195,7 @@ function* addCommits(
     yield* past.copy(span, before.number, target.put);
   }
   const bounds = {
-    keptEntriesMax: record.csn - record.first + 1, keptCharsMax: Infinity, factor: 1,
+    keptEntriesMax: record.csn - record.first + 1, keptCharsMax: Infinity, factor: 1, isExact: true,
   };
   const run = { batches: [{ space, entries }], spaces: 0 };
   let after = before;

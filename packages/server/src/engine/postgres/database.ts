@@ -167,6 +167,11 @@ export interface Kept {
   readonly chars: number;
 }
 
+export interface TrimBounds extends Kept {
+  /** True if even commits are deleted whose outcomes are not in the rows yet. Default: false. */
+  readonly isExact?: boolean;
+}
+
 export interface Database {
   // Terms.
 
@@ -255,10 +260,10 @@ export interface Database {
   // Tidying up. None of it needs a fence.
 
   /**
-   * Deletes the oldest commits until the rest is within `max`, but never the last one. Their lines
-   * move to the ledger. Returns what is left.
+   * Deletes the oldest commits until the rest is within `max`, but never the last one or the one at
+   * `firstUncoveredCsn`. Their lines move to the ledger. Returns what is left.
    */
-  trim(space: SpaceId, max: Kept, done: Done<Kept>): void;
+  trim(space: SpaceId, max: TrimBounds, done: Done<Kept>): void;
   /** Deletes the keys of deleted rows. */
   sweep(spaces: readonly SpaceId[], done: Done): void;
   /**

@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { spaceOf } from '../../group/testing/test-server.js';
 import { DatabaseCluster } from './testing/database-cluster.js';
 import { NO_FAULTS } from './testing/memory-database.js';
@@ -144,6 +144,21 @@ it('trims old commits, and still knows which updates it has executed', () => {
   });
   cluster.pass(100);
   expect(found).toEqual([9, 10, 11, 12, 13]);
+});
+
+it('keeps the commits that are not covered, and does not try to trim them again and again', () => {
+  const cluster = new DatabaseCluster().start('a', { kept: { entries: 2, chars: 1_000_000 } });
+  const client = cluster.client('a', 'r1').open('home/x');
+  // An update whose time steps back makes the server cover the commits so far.
+  const updates = [9_000, 1_000].map((at) => ({ ...client.update('add', { id: 'c', by: 1 }), at }));
+  client.bring('home/x', ...updates);
+  cluster.pass(300);
+  add(cluster, 'a', 'home/x', 'r2', 4);
+  const { tables } = cluster.database;
+  expect(tables.loadCommits(spaceOf('home/x')).map(({ csn }) => csn)).toEqual([4, 5, 6, 7]);
+  const trim = vi.spyOn(tables, 'trim');
+  cluster.pass(1_000);
+  expect(trim).not.toHaveBeenCalled();
 });
 
 it('passes an erasure on to the owner of the space', () => {

@@ -5,7 +5,7 @@
 import type { SpaceId } from '@oxbow/sdk/internal';
 import type { Calls } from './calls.js';
 import type { DatabaseTime } from './database-time.js';
-import type { Batch, Database, Kept } from './database.js';
+import type { Batch, Database, Kept, TrimBounds } from './database.js';
 
 export interface TidyingParts {
   readonly database: Pick<Database, 'trim' | 'sweep' | 'trimPast'>;
@@ -29,7 +29,7 @@ export class Tidying {
   readonly #parts: TidyingParts;
   readonly #counted = new Map<SpaceId, Kept>();
   /** With how much each space is to keep. */
-  readonly #toTrim = new Map<SpaceId, Kept>();
+  readonly #toTrim = new Map<SpaceId, TrimBounds>();
   /** Only for the large spaces, which keep more. */
   readonly #scaled = new Map<SpaceId, Kept>();
   readonly #toSweep = new Set<SpaceId>();
@@ -75,7 +75,7 @@ export class Tidying {
 
   /** Keeps only this many commits of the space, once. */
   shorten(space: SpaceId, entries: number): void {
-    this.#toTrim.set(space, { ...this.#parts.kept, entries });
+    this.#toTrim.set(space, { ...this.#parts.kept, entries, isExact: true });
     this.#maybeTrim();
   }
 
@@ -85,13 +85,18 @@ export class Tidying {
 
   #add(space: SpaceId, moreEntries: number, moreChars: number): void {
     const kept = this.#scaled.get(space) ?? this.#parts.kept;
+    const { entries, chars } = this.#count(space, moreEntries, moreChars);
+    const isOver = entries > kept.entries * SLACK || chars > kept.chars * SLACK;
+    if (isOver && entries > 1 && !this.#toTrim.has(space)) this.#toTrim.set(space, kept);
+  }
+
+  #count(space: SpaceId, moreEntries: number, moreChars: number): Kept {
     const before = this.#counted.get(space);
     if (before === undefined && this.#counted.size >= COUNTED_MAX) this.#counted.clear();
     const entries = (before?.entries ?? 0) + moreEntries;
     const chars = (before?.chars ?? 0) + moreChars;
     this.#counted.set(space, { entries, chars });
-    const isOver = entries > kept.entries * SLACK || chars > kept.chars * SLACK;
-    if (isOver && entries > 1 && !this.#toTrim.has(space)) this.#toTrim.set(space, kept);
+    return { entries, chars };
   }
 
   #maybeTrim(): void {
@@ -104,7 +109,8 @@ export class Tidying {
     this.#counted.delete(space);
     calls.persist<Kept>((done) => database.trim(space, kept, done), ({ entries, chars }) => {
       this.#isTrimming = false;
-      this.#add(space, entries, chars);
+      // Uncovered commits may have had to stay, so only the next commit causes another try.
+      this.#count(space, entries, chars);
       this.#maybeTrim();
     });
   }

@@ -14,9 +14,10 @@
 import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex } from '@noble/hashes/utils.js';
 import {
-  decodeEntry, decodeRows, encodeEntry, encodeRow, errorMessage, limits, OxbowError,
-  type CommitEntry, type KeyText, type LedgerLine, type SpaceId,
+  COVERAGE_KEY, decodeEntry, decodeRows, encodeEntry, encodeRow, errorMessage, limits,
+  OUTCOME_TABLE, OxbowError, type CommitEntry, type KeyText, type LedgerLine, type SpaceId,
 } from '@oxbow/sdk/internal';
+import { firstUncoveredCsn } from '../../space/ledger/outcomes.js';
 import type { SpaceHead, StoredSpace } from '../../space/store/state-store.js';
 import type { SpaceChanges } from '../../store/records/state-changes.js';
 import type { RecentBounds } from '../../store/records/store-writes.js';
@@ -63,6 +64,11 @@ function rowKey(space: SpaceId, table: string, key: KeyText): string {
   return `${start}#${bytesToHex(sha256(utf8.encode(JSON.stringify(key))))}`;
 }
 
+export function coverageOf(space: SpaceId) {
+  const from = rowKey(space, OUTCOME_TABLE, COVERAGE_KEY);
+  return { from, to: `${from}\0` };
+}
+
 const headWrite = (space: SpaceId, { csn, at, lamport }: SpaceHead): Write =>
   [HEAD_PREFIX + space, JSON.stringify({ csn, at, lamport })];
 
@@ -78,27 +84,38 @@ export function writesOfImage({ space, head, rows, ledger, entries }: SpaceImage
   ];
 }
 
+export interface KeptCommits {
+  /** The length of each one, the oldest first. */
+  readonly sizes: readonly number[];
+  /** See `firstUncoveredCsn`. */
+  readonly uncoveredCsn?: number | undefined;
+}
+
 /**
- * Writes new commits, and deletes the oldest ones until the rest is within the bounds. `sizes` has
- * the length of each kept commit, the oldest first. Returns them as they are afterwards.
+ * Writes new commits, and deletes the oldest ones until the rest is within the bounds, or until the
+ * next one is not covered. Returns what is kept afterwards.
  */
 export function writeChanges(
-  { space, head, rows, ledger, entries }: SpaceChanges, sizes: readonly number[],
+  { space, head, rows, ledger, entries }: SpaceChanges, before: KeptCommits,
   bounds: RecentBounds, writes: Write[],
-): readonly number[] {
+): KeptCommits {
   writes.push(headWrite(space, head));
   for (const [table, changed] of rows) {
     for (const [key, { text }] of changed) writes.push([rowKey(space, table, key), text]);
   }
   for (const line of ledger.values()) writes.push(lineWrite(space, line));
   for (const { csn, text } of entries) writes.push([entryKey(space, csn), text]);
-  const kept = sizes.concat(entries.map(({ text }) => text.length));
+  const coverage = rows.get(OUTCOME_TABLE)?.get(COVERAGE_KEY);
+  const uncoveredCsn = coverage ? firstUncoveredCsn(coverage.text) : before.uncoveredCsn;
+  const kept = before.sizes.concat(entries.map(({ text }) => text.length));
   let chars = kept.reduce((sum, size) => sum + size, 0);
   while (kept.length > 1 && (kept.length > bounds.keptEntriesMax || chars > bounds.keptCharsMax)) {
-    writes.push([entryKey(space, head.csn + 1 - kept.length), null]);
+    const oldest = head.csn + 1 - kept.length;
+    if (oldest === uncoveredCsn) break;
+    writes.push([entryKey(space, oldest), null]);
     chars -= kept.shift() ?? 0;
   }
-  return kept;
+  return { sizes: kept, uncoveredCsn };
 }
 
 /** `pairs`: all records in `rangeOf(space)`. Errors: `primary-damaged`. */

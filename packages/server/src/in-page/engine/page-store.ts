@@ -10,6 +10,7 @@
 import type { Storage } from '@oxbow/sdk';
 import { invariant, OxbowError, type SpaceId } from '@oxbow/sdk/internal';
 import { nodeLimits } from '../../clients/limits.js';
+import { firstUncoveredCsn } from '../../space/ledger/outcomes.js';
 import {
   headsFound, namesFound, SpaceTooLarge, type GroupStore, type LoggedSlot, type NamesAsk,
   type NamesFound, type PastAsk, type PastFound, type SpaceEntries, type SpaceHead,
@@ -19,9 +20,9 @@ import { gatherChanges, type SpaceChanges } from '../../store/records/state-chan
 import type { RecentBounds } from '../../store/records/store-writes.js';
 import { rowBytes } from '../../transactions/row-bytes.js';
 import {
-  ALL_SPACES, damaged, endsAt, entriesOf, HEAD_PREFIX, NOTE_KEY, PAGE_FORMAT, PLACE_KEY, rangeOf,
-  readSpace, SMALL_RECORDS, writeChanges, writesOfImage,
-  type Pair, type Place, type SpaceImage, type Write,
+  ALL_SPACES, coverageOf, damaged, endsAt, entriesOf, HEAD_PREFIX, NOTE_KEY, PAGE_FORMAT, PLACE_KEY,
+  rangeOf, readSpace, SMALL_RECORDS, writeChanges, writesOfImage,
+  type KeptCommits, type Pair, type Place, type SpaceImage, type Write,
 } from './page-records.js';
 
 export type { SpaceImage };
@@ -49,6 +50,7 @@ interface Turn<T> {
 }
 
 const COLLECTION = 'entries';
+const NONE: KeptCommits = { sizes: [] };
 
 export class PageStore implements GroupStore {
   /** Called once, when the browser has deleted the database or given it to another page. */
@@ -58,8 +60,8 @@ export class PageStore implements GroupStore {
   #place: Place = { format: PAGE_FORMAT, slot: 0 };
   #note: string | undefined;
   readonly #heads = new Map<SpaceId, SpaceHead>();
-  /** The length of each kept commit of a space. It is read before the first write to the space. */
-  readonly #sizes = new Map<SpaceId, readonly number[]>();
+  /** What a space keeps is read before the first write to it. */
+  readonly #kept = new Map<SpaceId, KeptCommits>();
   /** The first task is running. Their callers each wait for an answer, which bounds the list. */
   readonly #tasks: (() => void)[] = [];
   #broken: OxbowError | undefined;
@@ -137,7 +139,7 @@ export class PageStore implements GroupStore {
         this.#place = place;
         this.#note = note ?? this.#note;
         if (images === undefined) return;
-        this.#sizes.clear();
+        this.#kept.clear();
         this.#heads.clear();
         for (const { space, head } of images) this.#heads.set(space, head);
       });
@@ -181,30 +183,34 @@ export class PageStore implements GroupStore {
       'a primary has one group, and no operator');
     const changes = ended(gatherChanges(batches));
     this.#inTurn<void>((result) => done(result.ok ? undefined : result.error), (turn) =>
-      this.#withSizes(changes, turn, () => {
+      this.#withKept(changes, turn, () => {
         const place = { ...this.#place, slot, timestampUs: timestampUs || this.#place.timestampUs };
         const writes: Write[] = [[PLACE_KEY, JSON.stringify(place)]];
-        const sizes = changes.map((change) => {
+        const kept = changes.map((change) => {
           const { csn = 0 } = this.#heads.get(change.space) ?? {};
           invariant(change.entries[0]?.csn === csn + 1, 'entries continue where the space ends');
-          return writeChanges(change, this.#sizes.get(change.space) ?? [], this.#bounds, writes);
+          return writeChanges(change, this.#kept.get(change.space) ?? NONE, this.#bounds, writes);
         });
         this.#write(writes, turn, () => {
           this.#place = place;
           changes.forEach(({ space, head }, at) => {
             this.#heads.set(space, head);
-            this.#sizes.set(space, sizes[at] ?? []);
+            this.#kept.set(space, kept[at] ?? NONE);
           });
         });
       }));
   }
 
-  #withSizes(changes: readonly SpaceChanges[], turn: Turn<void>, then: () => void): void {
-    const unknown = changes.find(({ space }) => this.#heads.has(space) && !this.#sizes.has(space));
+  #withKept(changes: readonly SpaceChanges[], turn: Turn<void>, then: () => void): void {
+    const unknown = changes.find(({ space }) => this.#heads.has(space) && !this.#kept.has(space));
     if (unknown === undefined) return then();
-    this.#read(entriesOf(unknown.space), turn, (pairs) => {
-      this.#sizes.set(unknown.space, pairs.map(([, text]) => text.length));
-      this.#withSizes(changes, turn, then);
+    const { space } = unknown;
+    this.#read(entriesOf(space), turn, (entries) => {
+      this.#read(coverageOf(space), turn, ([coverage]) => {
+        const sizes = entries.map(([, text]) => text.length);
+        this.#kept.set(space, { sizes, uncoveredCsn: firstUncoveredCsn(coverage?.[1]) });
+        this.#withKept(changes, turn, then);
+      });
     });
   }
 

@@ -8,6 +8,7 @@ import {
   OUTCOME_TABLE, outcomeIn, reissuedSeqIn, Tables, type CommitEntry, type Page, type Row,
   type Transfer, type Update, type UpdateId,
 } from '@oxbow/sdk/internal';
+import { MemoryDisk } from '../../drivers/testing/memory-disk.js';
 import { testApp } from '../../group/testing/test-app.js';
 import { replicaOf, spaceOf, TestServer, type TestClient } from '../../group/testing/test-server.js';
 import { SERVER_REPLICA } from '../running/migrate.js';
@@ -202,4 +203,29 @@ test('results are stored before one large commit can push older commits out of m
   const isDue = (chars: number): boolean =>
     new Outcomes({ tables, bounds, entries: [...small, commit(21, chars)], csn: 21, isAnothers: () => false }).isDue;
   expect([isDue(1), isDue(11_000)]).toEqual([false, true]);
+});
+
+test('a crash between two commits that write results loses none of these results', () => {
+  const limits = { keptEntriesMax: 4, liftCharsMax: 1 };
+  const server = new TestServer({ limits }).start();
+  const ann = server.client('ann').open('team');
+  const reissued = (seq: number): Update =>
+    taken(ann, { formerly: { replica: replicaOf(`former-${seq}`), seq } });
+  ann.bring('team', ...[1, 2, 3, 4, 5, 6].map(reissued));
+  server.settle();
+
+  const space = spaceOf('team');
+  const commits = server.store.stored(space)?.entries ?? [];
+  expect(commits.filter(({ id }) => id.replica === SERVER_REPLICA).length).toBeGreaterThan(8);
+  const disk = new MemoryDisk({ history: 'test', ...limits });
+  const tables = new Tables(testApp);
+  for (const commit of commits) {
+    disk.apply(commit.csn, [{ space, entries: [commit] }]);
+    tables.apply(commit.effects);
+    const afterCrash = new Outcomes({
+      tables, bounds: server.limits, entries: disk.read(space)?.entries ?? [], csn: commit.csn,
+      isAnothers: () => false,
+    });
+    expect(afterCrash.since).toBe(0);
+  }
 });

@@ -17,9 +17,10 @@
  * space is opened, the coverage starts anew.
  */
 import {
-  COVERAGE_KEY, encodeEntry, encodeRow, isLaterTime, isReissued, latestTimeKey, OUTCOME_TABLE,
-  outcomeEffect, outcomeIn, reissuedKey, standingWith, type CommitEntry, type Effect, type KeyText,
-  type ReplicaId, type Row, type SpaceId, type Standing, type Tables, type Update, type UpdateId,
+  COVERAGE_KEY, decodeStoredRows, encodeEntry, encodeRow, isLaterTime, isReissued, latestTimeKey,
+  OUTCOME_TABLE, outcomeEffect, outcomeIn, reissuedKey, standingWith, type CommitEntry, type Effect,
+  type KeyText, type ReplicaId, type Row, type SpaceId, type Standing, type Tables, type Update,
+  type UpdateId,
 } from '@oxbow/sdk/internal';
 import type { RecentLogBounds } from '../store/recent-log.js';
 import type { KeptCommit } from '../store/state-store.js';
@@ -372,6 +373,16 @@ export function isCovered(rows: Pick<Tables, 'row'>, entry: CommitEntry): boolea
   // Older versions moved `through` without writing the erasure or the first ids.
   if (erasureIn(entry) !== undefined) return erased !== undefined;
   return hasFirstIdIn(rows, entry);
+}
+
+/**
+ * The commit at which a store must stop trimming, given the stored text of the coverage. The rows
+ * for one commit can take several more commits, which would push it out before a crash lets the
+ * next leader write the rest. If that commit is gone already, later ones need not stay.
+ */
+export function firstUncoveredCsn(text: string | null | undefined): number | undefined {
+  const coverage = text ? coverageIn(decodeStoredRows(`[${text}]`)[0]?.[1]) : undefined;
+  return coverage && coverage.through + 1;
 }
 
 /** What `since` is for a client that counts this server's commits, and not a former group's. */

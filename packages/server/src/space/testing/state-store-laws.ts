@@ -6,6 +6,7 @@ import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Effect, Row, SpaceId } from '@oxbow/sdk/internal';
 import { runs } from '../../../../../test/chance.js';
+import { coverageEffect } from '../ledger/outcomes.js';
 import type { Erased } from '../store/erasure.js';
 import {
   SpaceTooLarge, type GroupStore, type SpaceEntries, type StateStore,
@@ -276,6 +277,26 @@ export function groupStoreLaws(
       await Promise.all(all);
       expect(answered).toEqual([1, 2, 3, 4]);
       await close(store);
+    });
+
+    test('a commit stays beyond the limits until it is covered, also after the store is opened again', async () => {
+      const covering = (csn: number, through: number) =>
+        entry(csn, { effects: [coverageEffect({ since: 0, through })] });
+      const oldestIn = async (store: GroupStore) => (await mustLoad(store, SPACE)).entries[0]?.csn;
+      const first = under.open();
+      await opened(first);
+      const entries = [entry(1), entry(2), ...[3, 4, 5, 6, 7].map((csn) => covering(csn, 1))];
+      await apply(first, 1, [{ space: SPACE, entries }]);
+      expect(await oldestIn(first)).toBe(2);
+      await close(first);
+
+      const second = under.open();
+      await opened(second);
+      await apply(second, 2, [{ space: SPACE, entries: [entry(8)] }]);
+      expect(await oldestIn(second)).toBe(2);
+      await apply(second, 3, [{ space: SPACE, entries: [covering(9, 9)] }]);
+      expect(await oldestIn(second)).toBe(5);
+      await close(second);
     });
 
     test('the kept log is limited in entries and characters, has no gaps, and ends with the newest commit', async () => {

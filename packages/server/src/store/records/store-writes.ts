@@ -7,7 +7,10 @@
  * The records of a space are its rows, its newest commits, and its ledger. The ledger has a line
  * for each replica, which says which of its updates was executed last.
  */
-import { FORM_TABLE, invariant, type LedgerLine, type SpaceId } from '@oxbow/sdk/internal';
+import {
+  COVERAGE_KEY, FORM_TABLE, invariant, OUTCOME_TABLE, type LedgerLine, type SpaceId,
+} from '@oxbow/sdk/internal';
+import { firstUncoveredCsn } from '../../space/ledger/outcomes.js';
 import { ANY_USER, deletionBy, erasureEntry, type Erasure } from '../../space/store/erasure.js';
 import { SERVER_REPLICA } from '../../space/running/migrate.js';
 import { keptFactorOf } from '../../space/store/recent-log.js';
@@ -38,6 +41,8 @@ export interface RecentBounds {
   readonly keptCharsMax: number;
   /** What both are multiplied by. By default that depends on the size of the space. */
   readonly factor?: number;
+  /** True if even commits are deleted whose outcomes are not in the rows yet. Default: false. */
+  readonly isExact?: boolean;
 }
 
 export interface Run {
@@ -266,18 +271,23 @@ class SpaceWrite {
     this.#put(key, value);
   }
 
-  /** Stores the new commits. Then deletes the oldest ones until the rest is within its limits. */
+  /**
+   * Stores the new commits. Then deletes the oldest ones until the rest is within its limits, or
+   * until the next one is not covered.
+   */
   #entries(
-    { entries, head }: SpaceChanges,
-    { keptEntriesMax, keptCharsMax, factor = keptFactorOf(this.#count) }: RecentBounds,
+    change: SpaceChanges,
+    { keptEntriesMax, keptCharsMax, factor = keptFactorOf(this.#count), isExact }: RecentBounds,
   ): { first: number; chars: number } {
+    const { entries, head } = change;
     const firstNew = entries[0]?.csn ?? head.csn;
     const newChars = entries.reduce((sum, { text }) => sum + text.length, 0);
     let chars = newChars + (this.#before?.chars ?? 0);
     let first = this.#before?.first ?? firstNew;
     const isTooMuch = (): boolean =>
       head.csn - first + 1 > factor * keptEntriesMax || chars > factor * keptCharsMax;
-    while (first < head.csn && isTooMuch()) {
+    const uncovered = isTooMuch() && !isExact ? this.#firstUncoveredCsn(change) : undefined;
+    while (first < head.csn && first !== uncovered && isTooMuch()) {
       const length = first < firstNew
         ? this.#forget(first) : entries[first - firstNew]?.text.length ?? 0;
       chars = length === undefined ? newChars + this.#storedCharsAfter(first) : chars - length;
@@ -289,6 +299,16 @@ class SpaceWrite {
       this.#put(key, sealBytes(key, text));
     }
     return { first, chars };
+  }
+
+  /** A damaged coverage keeps no commit, so that the space stays within its limits. */
+  #firstUncoveredCsn({ rows }: SpaceChanges): number | undefined {
+    const written = rows.get(OUTCOME_TABLE)?.get(COVERAGE_KEY);
+    if (written !== undefined) return firstUncoveredCsn(written.text);
+    const key = rowKey(this.#number, OUTCOME_TABLE, COVERAGE_KEY);
+    const value = this.#former.value(key);
+    const isSound = value !== undefined && matches(key, value);
+    return isSound ? firstUncoveredCsn(value.slice(SEAL_CHARS)) : undefined;
   }
 
   /** Deletes a commit, and returns its length. Undefined: it was damaged, so that is not known. */

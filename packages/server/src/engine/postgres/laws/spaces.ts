@@ -1,11 +1,13 @@
 /** The laws of reading, the past, tidying up and erasing. */
 import { ok } from 'node:assert';
 import { createHash } from 'node:crypto';
-import { FORM_TABLE, type SpaceId } from '@oxbow/sdk/internal';
+import {
+  COVERAGE_KEY, encodeRow, FORM_TABLE, OUTCOME_TABLE, type SpaceId,
+} from '@oxbow/sdk/internal';
 import { ANY_USER, type Deletion } from '../../../space/store/erasure.js';
 import { SERVER_REPLICA } from '../../../space/running/migrate.js';
 import type { NamesFound } from '../../../space/store/state-store.js';
-import type { ErasureRecord, Kept, RowPage, TermId } from '../database.js';
+import type { ErasureRecord, Kept, RowPage, TermId, TrimBounds } from '../database.js';
 import { ask, commitOf, rowOf, same, type Law, type Trial } from './trial.js';
 
 const HOUR_MS = 3_600_000;
@@ -115,6 +117,18 @@ export const spaceLaws: Readonly<Record<string, Law>> = {
     same(await trim({ entries: 2, chars: 0 }), { entries: 1, chars: 10 });
     same(await t.lines(space), [commits[3]?.line, commits[1]?.line].map(String));
     same(await t.csns(space), [5]);
+  },
+
+  'trimming stops at the first commit that is not covered, unless it is exact': async (t) => {
+    const [term, space] = [await t.join(), t.space()];
+    const commits = [1, 2, 3, 4, 5, 6].map((csn) => commitOf(space, csn, t.us(csn)));
+    const coverage = encodeRow([COVERAGE_KEY, { since: 0, through: 2 }]);
+    const trim = (max: TrimBounds): Promise<Kept> => ask((done) => t.c.trim(space, max, done));
+    await t.write(term, { commits, rows: [rowOf(space, COVERAGE_KEY, coverage, OUTCOME_TABLE)] });
+    same(await trim({ entries: 1, chars: 0 }), { entries: 4, chars: 40 });
+    same(await t.csns(space), [3, 4, 5, 6]);
+    same(await trim({ entries: 3, chars: 1000, isExact: true }), { entries: 3, chars: 30 });
+    same(await trim({ entries: 2, chars: 1000 }), { entries: 2, chars: 20 });
   },
 
   'the past shows each row as it was, also between two commits of one batch': async (t) => {

@@ -10,7 +10,7 @@ import type { Deletion } from '../../../space/store/erasure.js';
 import { withoutUser } from '../batch.js';
 import type {
   Answer, Batch, CommitRecord, Database, Done, ErasureRecord, Fencing, Kept, Lineage, Look, Member,
-  Meta, RowPage, RowRecord, Settings, Tenure, TermId, Written,
+  Meta, RowPage, RowRecord, Settings, Tenure, TermId, TrimBounds, Written,
 } from '../database.js';
 import { Connection, SILENCE_MS, standby, type ConnectOptions } from './connection.js';
 import { databaseError, failureOf, sqlStateOf } from './failures.js';
@@ -209,7 +209,7 @@ export class SqlDatabase implements Database {
     const sql = this.#sql;
     const commit = commits.find((one) => one.space === space);
     invariant(commit !== undefined, 'an erasure has a commit');
-    await connection.query(sql.trim, [space, 1, 0], ERASING);
+    await connection.query(sql.trim, [space, 1, 0, true], ERASING);
     await connection.query(sql.erasePast, [space], ERASING);
     await connection.query(sql.eraseRows, [space, FORM_TABLE, what === 'space'], ERASING);
     await connection.query(sql.eraseNote, [space, JSON.stringify(deleted), commit.timestampUs]);
@@ -329,9 +329,9 @@ export class SqlDatabase implements Database {
     this.#answer(done, found.then((spaces) => (wantsHeads ? headsFound : namesFound)(spaces, max)));
   }
 
-  trim(space: SpaceId, max: Kept, done: Done<Kept>): void {
-    const left = this.#change<Kept>(
-      this.#readers, this.#sql.trim, [space, whole(max.entries), whole(max.chars)]);
+  trim(space: SpaceId, max: TrimBounds, done: Done<Kept>): void {
+    const values = [space, whole(max.entries), whole(max.chars), max.isExact === true];
+    const left = this.#change<Kept>(this.#readers, this.#sql.trim, values);
     this.#answer(done, left.then((rows) => only(this.url, rows)));
   }
 

@@ -4,6 +4,7 @@
  * statements apart, so they are right at every isolation level. None of them changes a table twice,
  * which CockroachDB forbids.
  */
+import { COVERAGE_KEY, OUTCOME_TABLE } from '@oxbow/sdk/internal';
 import { MARK_TABLE } from '../../../store/records/commit-marks.js';
 import { LOCK_TIMEOUT, quoted, TIMELINE, type Probes } from './schema.js';
 
@@ -204,11 +205,17 @@ export function statementsFor(schema: string, probes: Probes): Statements {
       ) as page on true where ${ON_PRIMARY} order by tbl, key`,
 
     trim: `
-      with kept as (
+      with uncovered as (
+        select csn from ${s}.commit where space = $1 and not $4::boolean and csn = (
+          select substring(value from '"through":([0-9]+)')::bigint + 1 from ${s}.row
+          where space = $1 and tbl = '${OUTCOME_TABLE}' and key = '${COVERAGE_KEY}'::bytea
+        )
+      ), kept as (
         select min(csn) as first, max(entries) as entries, max(chars) as chars from (
           select csn, count(*) over newest as entries, sum(length(entry)) over newest as chars
           from ${s}.commit where space = $1 window newest as (order by csn desc)
         ) as counted where entries = 1 or entries <= $2::bigint and chars <= $3::bigint
+          or csn >= (select csn from uncovered)
       ), gone as (
         delete from ${s}.commit where space = $1 and csn < (select first from kept)
         returning replica, csn, us, line

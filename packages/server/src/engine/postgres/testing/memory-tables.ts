@@ -4,13 +4,14 @@
  * faults are in memory-database.ts.
  */
 import {
-  FORM_TABLE, OxbowError, type KeyText, type ReplicaId, type SpaceId,
+  COVERAGE_KEY, FORM_TABLE, OUTCOME_TABLE, OxbowError, type KeyText, type ReplicaId, type SpaceId,
 } from '@oxbow/sdk/internal';
+import { firstUncoveredCsn } from '../../../space/ledger/outcomes.js';
 import type { Deletion } from '../../../space/store/erasure.js';
 import { withoutUser } from '../batch.js';
 import type {
   Batch, CommitRecord, ErasureRecord, FormerRecord, Fencing, Kept, Look, Member, Meta, RowPage,
-  RowRecord, Tenure, TermId,
+  RowRecord, Tenure, TermId, TrimBounds,
 } from '../database.js';
 import {
   headsFound, namesFound, type NamesAsk, type NamesFound,
@@ -245,13 +246,15 @@ export class MemoryTables {
     return { ...this.#page(versions, after), sinceUs: Math.max(this.#pastUs, head?.pastUs ?? 0) };
   }
 
-  trim(space: SpaceId, max: Kept): Kept {
-    const { commits, ledger } = this.#space(space);
+  trim(space: SpaceId, max: TrimBounds): Kept {
+    const { commits, ledger, rows } = this.#space(space);
+    const coverage = rows.get(placeOf({ table: OUTCOME_TABLE, key: COVERAGE_KEY }));
+    const uncoveredCsn = max.isExact ? undefined : firstUncoveredCsn(coverage?.value);
     const all = this.loadCommits(space);
     let entries = all.length;
     let chars = all.reduce((sum, { entry }) => sum + entry.length, 0);
     for (const { csn, replica, line, entry } of all.slice(0, -1)) {
-      if (entries <= max.entries && chars <= max.chars) break;
+      if (csn === uncoveredCsn || (entries <= max.entries && chars <= max.chars)) break;
       this.#put(commits, csn, undefined);
       this.#put(ledger, replica, line);
       entries--;
@@ -275,7 +278,7 @@ export class MemoryTables {
 
   #erase({ space, what, deleted }: ErasureRecord, timestampUs: number): void {
     const tables = this.#space(space);
-    this.trim(space, { entries: 1, chars: Infinity });
+    this.trim(space, { entries: 1, chars: Infinity, isExact: true });
     this.#delete(tables.former, () => true);
     this.sweep([space]);
     this.#setHead(tables, { deleted: deleted ?? tables.head?.deleted, pastUs: timestampUs });
