@@ -236,13 +236,6 @@ it('after an update of the server, an old backend waits, and a new one gets migr
   await expect.poll(() => lines.toSorted(), WAIT).toEqual(['restore busy,idle', 'rows busy 1=ONE,2=TWO', 'rows idle 1=ONE']);
 });
 
-it('a feed says so if the server is too old, and sends it no frame that it does not know', async () => {
-  const frames: string[] = [];
-  const { reports } = await follow({ hear: (frame) => (frames.push(frame), frame.replace('"heads"', '"other"')) });
-  await expect.poll(() => reports, WAIT).toEqual(['server-outdated']);
-  expect(frames.filter((frame) => frame.startsWith('{"kind":"heads"'))).toEqual([]);
-});
-
 it('a feed says so while the server does not finish the list of spaces, and begins when it does', async () => {
   let isSlow = true;
   const hear = (frame: string): string => (isSlow ? frame.replace('"isListed":true', '"isListed":false') : frame);

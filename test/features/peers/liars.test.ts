@@ -188,14 +188,14 @@ describe('a peer that lies', () => {
     expect([ann.total(), bob.total()]).toEqual([5, 5]);
   });
 
-  it('is found out by the checksums if an honest peer is too old to send hashes', () => {
+  it('is found out even if the digests have equal sums and no hashes', () => {
     const world = new World();
     const [ann, bob] = [world.member('ann'), world.member('bob')];
     for (const [i, honest] of [ann, bob].entries()) {
       const copy = world.member('mallory');
       copy.add(100 + i);
       world.connect(copy, honest);
-      honest.lie = (frame) => frame.replaceAll(/,"hash":"\w+"/g, '');
+      honest.lie = (frame) => frame.replaceAll(/"sum":\d+,"hash":"\w+"/g, '"sum":1');
     }
     world.connect(ann, bob);
     expect([ann.total(), bob.total()]).toEqual([0, 0]);

@@ -526,7 +526,7 @@ describe('replicas whose server reaches no leader for one of their spaces', () =
     expect(ann.framesOf('open')).toBe(0);
   });
 
-  it('exchange it with an older build, which does not read for which spaces they are alone', () => {
+  it('exchange it if neither says for which spaces it is alone', () => {
     const { world, members: [ann, bob] } = linked();
     for (const member of [ann, bob]) member.lie = (frame) => frame.replace(/,"alone":\[.*?\]/, '');
     for (let round = 1; round <= 2; round++) {

@@ -130,7 +130,7 @@ function hopsIn(devices: readonly Device[]): number {
 }
 
 describe('a large group', () => {
-  it.each([['a server', true], ['an older server that names no fingers', false]])('stays whole if 10 of 100 members vanish with %s', (_, hasFingers) => {
+  it.each([['a server', true], ['an introducer that names no fingers', false]])('stays whole if 10 of 100 members vanish with %s', (_, hasFingers) => {
     const isWhole = (seed: number): boolean => {
       const hall = new Hall(seed);
       const devices = hall.arrive(100, hasFingers);

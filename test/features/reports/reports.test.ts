@@ -418,14 +418,4 @@ describe('a report on another server', () => {
     await space.mutate.put({ id: 'late' }).until('committed');
     await expect(runReport(ann, 'cents', { spaces: '*', at })).rejects.toMatchObject({ code: 'report-too-large' });
   });
-
-  it.each([
-    ['knows no heads', (frame: string) => frame.replace('"heads"', '"other"')],
-    ['is a leader that knows no tasks', (frame: string) =>
-      frame.replace(/^\{"kind":"barrier-at"/u, '{"kind":"barrier-failed","code":"space-not-open"')],
-  ])('fails with server-outdated if it %s', async (_what, change) => {
-    await book(await device(), 'old/a', 'a', 'red', 1);
-    await expect(runReport(await replicaOf(app, filtered(change)), 'hours', { spaces: 'old/*' }))
-      .rejects.toMatchObject({ code: 'server-outdated' });
-  });
 });

@@ -1,6 +1,6 @@
 /** `keepOffline` and `discard` with a real server. The tests mostly wait, so they run together. */
 import { files } from '@oxbow/sdk/files';
-import { memory, openReplica, tabs, type Replica, type SpaceId } from '@oxbow/sdk/node';
+import { memory, openReplica, server, tabs, type Replica, type SpaceId, type Transport } from '@oxbow/sdk/node';
 import { keepOffline } from '@oxbow/sdk/offline';
 import { openQuery } from '@oxbow/sdk/queries';
 import { testServer } from '@oxbow/server/testing';
@@ -80,6 +80,20 @@ describe.concurrent('keepOffline', () => {
     expect(await rowsOffline(replica, 'page/7')).toEqual(['a', 'b']);
     expect(await rowsOffline(replica, 'page/8')).toEqual(['a', 'c']);
     expect([...before.reports, ...reports]).toEqual([]);
+  });
+
+  test('says so if the server ignores the list of names', async ({ expect, onTestFinished }) => {
+    const { url } = await deviceWorld({ onTestFinished });
+    const real = server(url, { token: 'ann' });
+    const withoutEdits: Transport = {
+      ...real,
+      connect: (events, address) => real.connect(
+        { ...events, received: (frame) => events.received(frame.replace(/,"edits":\d+/, '')) }, address),
+    };
+    const replica = await openReplica({ app: album, user: 'ann', storage: memory(), sync: [withoutEdits] });
+    onTestFinished(() => replica.close());
+    const kept = keepOffline(replica, ['page/1']);
+    await until(() => expect(kept.get()).toMatchObject({ current: false, stalled: { code: 'server-outdated' } }));
   });
 
   test('works from a tab that does not have the store, and goes on when the leader tab closes', async ({ expect, onTestFinished }) => {

@@ -169,7 +169,7 @@ export class KeepWorld extends World {
       const message = decodeMessage(frame);
       heard?.push(message.kind);
       if (message.kind !== 'hello') return;
-      send(encodeMessage({ kind: 'welcome', version: protocolVersions[1], replica: message.replica, user: message.token ?? null }));
+      send(encodeMessage({ kind: 'welcome', version: protocolVersions[1], replica: message.replica, user: message.token ?? null, features: [] }));
     };
     if (heard !== undefined) return { received: welcome, closed: () => undefined };
     return this.node().run?.keep.accept({ send, close }, () => {

@@ -304,7 +304,7 @@ export class Replica<A extends AppDefinition> {
    * order. As in a token, `pattern` is either a name or a prefix followed by `*`.
    *
    * Errors: `list-unavailable` if there is no answer within `timeoutMs` (default 5,000),
-   * `server-outdated`, `bad-argument`, `part-unavailable`, `replica-closed`, or the signal's
+   * `bad-argument`, `part-unavailable`, `replica-closed`, or the signal's
    * reason.
    *
    * @example

@@ -10,7 +10,7 @@ import { Recorder } from './testing/recorder.js';
 
 // reason: test data may use any text as an id.
 const REPLICA = 'replica-1' as ReplicaId;
-const WELCOME: Welcome = { kind: 'welcome', version: 2, replica: REPLICA, user: 'ann' };
+const WELCOME: Welcome = { kind: 'welcome', version: 2, replica: REPLICA, user: 'ann', features: [] };
 const [A, B, C] = ['wss://a/sync', 'wss://b/sync', 'wss://c/sync'];
 const NOT_LEADER: Fail = { kind: 'fail', code: 'not-leader', message: 'Elsewhere.', retryMs: 100 };
 

@@ -7,7 +7,7 @@ import { OpenQuestions, type Machine, type QuestionKind } from './open-questions
 /** The most questions that wait for their answers. */
 const OPEN_MAX = 16;
 const LIST: QuestionKind<ListAnswer> =
-  { answeredBy: 'listed', decode: decodeListAnswer, isKnownTo: ({ lists }) => lists };
+  { answeredBy: 'listed', decode: decodeListAnswer, isKnownTo: ({ isLive }) => isLive };
 
 /** Calls `answered` once: at once if nobody can be asked. */
 export function askForNames(

@@ -20,7 +20,7 @@ export const NOT_CONNECTED = {
 };
 const OUTDATED = {
   code: 'server-outdated',
-  message: 'The server or the leading tab is too old for queries, or its app has none. Update whichever is older.',
+  message: 'The app has no queries on the server, or in the leader tab. Update whichever runs an older release of it.',
 };
 
 const refusalOf = (code: string): QueryRefusal =>

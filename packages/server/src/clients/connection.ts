@@ -354,8 +354,7 @@ export class ClientConnection<Handler extends ClientHandler = ClientHandler> {
     const features = [...usual, ...onRequest.filter((one) => client.hello.features?.includes(one))];
     this.send(encodeMessage({
       kind: 'welcome', version, replica, user, appVersion,
-      ...(certifier && { keys: certifier.publicKeys }),
-      ...(features.length > 0 && { features }),
+      ...(certifier && { keys: certifier.publicKeys }), features,
       ...(outputs.search && { lists: true }), ...more,
     }));
   }

@@ -24,7 +24,7 @@ describe('a server with a few clients', () => {
     server.settle();
     expect(ann.all('welcome')).toEqual([{
       kind: 'welcome', version: PROTOCOL_NEWEST, replica: 'r1', user: 'ann',
-      appVersion: testApp.version,
+      appVersion: testApp.version, features: [],
     }]);
     expect(ann.entries('team')).toMatchObject([
       { csn: 1, at: server.now, id: { replica: 'r1', seq: 1 }, user: 'ann', outcome: { kind: 'applied' } },

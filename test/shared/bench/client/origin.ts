@@ -84,7 +84,7 @@ export class Origin {
   #onMessage(message: Message): void {
     switch (message.kind) {
       case 'hello':
-        return this.#answer({ kind: 'welcome', version: message.versions[1], replica: SERVER, user: null });
+        return this.#answer({ kind: 'welcome', version: message.versions[1], replica: SERVER, user: null, features: [] });
       case 'open': {
         const { space, round, summary } = message;
         const csn = Math.max(this.#csns.get(space) ?? 0, summary.csn);

@@ -25,8 +25,8 @@ const bugs: readonly (ListedBug & { readonly among?: readonly Feature[] })[] = [
     what: 'a wait for the downloads ends without asking the server for the newest heads',
     breaks: ON_DISK,
     file: downloader,
-    find: 'if (!marks.get(watch)?.isReached) return false;',
-    put: 'if (!marks.has(watch)) return false;',
+    find: 'if (watch !== undefined && (mark?.watch !== watch || !mark.isReached)) return false;',
+    put: 'if (watch !== undefined && mark?.watch !== watch) return false;',
   },
   {
     name: 'offline-ignores-restore',

@@ -79,7 +79,6 @@ const WITHHELD: Readonly<Record<WhyWithheld, string | undefined>> = {
   'app-newer': 'Bookings from the newer version of the calendar wait until the server is back.',
   'right-unknown': 'One of you has not opened this calendar with the server yet. You see each other’s bookings when it is back.',
   'no-right': 'One of you has only limited access to this calendar, so not all bookings are shared.',
-  outdated: 'One of you has an older version of the calendar. You see each other’s bookings when the server is back.',
   'needs-server': 'Some bookings wait until the server is back.',
 };
 

@@ -4,7 +4,7 @@
  * first NUL, and Android cannot read a row of more than 2 MB.
  *
  * A large record also has a row with its checksum, under the same name in a collection beside its
- * own. Older builds neither read nor update that row, so a wrong sum doesn't prove damage.
+ * own. Some releases wrote records without updating that row, so a wrong sum doesn't prove damage.
  */
 import type { Pair } from '../storage/queued-store.js';
 import type { Collection, KeyRange, StoreOp } from '../storage/storage.js';

@@ -4,9 +4,9 @@
  * disk/folder-lock.ts).
  *
  * Some file systems take no local sockets, such as FAT and some folders that a desktop shares with
- * its containers. There this lock does not work, and earlier versions did not have it at all. So
- * there is a second check: the owner's process id is a record in the store, and it counts while
- * LMDB lists that process among the readers. That check cannot tell two containers apart.
+ * its containers. There this lock does not work. So there is a second check: the owner's process
+ * id is a record in the store, and it counts while LMDB lists that process among the readers. That
+ * check cannot tell two containers apart.
  */
 import type { RootDatabase } from 'lmdb';
 import { OxbowError } from '../../protocol/index.js';

@@ -76,7 +76,7 @@ export async function httpQuery(
     body = Object(exactJson(await response.text()));
     if (!response.headers.has(OWN_ANSWER_HEADER) && (!response.ok || 'code' in body)) {
       const said = JSON.stringify(body).slice(0, QUOTED_CHARS_MAX);
-      throw new Error(`a proxy or an older server has answered with the status ${response.status} and ${said}`);
+      throw new Error(`something other than Oxbow has answered with the status ${response.status} and ${said}`);
     }
   } catch (cause) {
     throw signal?.aborted === true ? cause : unavailable(cause);

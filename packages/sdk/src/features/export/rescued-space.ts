@@ -87,7 +87,7 @@ export function takeUnsynced<A extends AppDefinition>(
   const history = historyOf(replica);
   const updates = updatesIn(one.bundle);
   if (one.history === '' || history === one.history) {
-    // The updates of versions before 0.11 don't say what their authors had seen.
+    // Updates that were made before 0.11 don't say what their authors had seen.
     const known = updates.filter((update) => isHeld(update, replica));
     if (replica.stages.releaseIfKnown(known.map(({ id }) => id))) replica.insides.changed();
     try {

@@ -53,7 +53,7 @@ export interface FileUrl {
 const BLOB_BYTES_MAX = 16 * 1_048_576;
 /** Only a person can remove the cause of these. */
 const REFUSALS =
-  /^(file-too-large|files-(off|quota-used|disk-full)|forbidden|server-outdated|upload-cancelled)$/;
+  /^(file-too-large|files-(off|quota-used|disk-full)|forbidden|upload-cancelled)$/;
 
 const made = new WeakMap<object, unknown>();
 
@@ -278,7 +278,7 @@ export class Files<A extends AppDefinition = AppDefinition> {
    * Waits until the server has the file, and keeps waiting while the device is offline.
    *
    * It rejects if the server refuses the upload, with `file-too-large`, `files-quota-used`,
-   * `files-disk-full`, `files-off`, `forbidden` or `server-outdated`, although the upload is still
+   * `files-disk-full`, `files-off` or `forbidden`, although the upload is still
    * retried later. Other errors: `upload-cancelled`, `replica-closed`, or the signal's reason.
    */
   async stored(id: string, waiting: Waiting = {}): Promise<void> {

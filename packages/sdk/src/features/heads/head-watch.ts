@@ -75,7 +75,7 @@ export class HeadWatch {
   isPartial = false;
   /** True if the server has said that it keeps no past for reports. */
   lacksPast = false;
-  /** Why no heads arrive now, as a code. `server-outdated` lasts until the server is updated. */
+  /** Why no heads arrive now, as a code. */
   obstacle: string | undefined;
   readonly #parts: HeadWatchParts;
   readonly #pattern: string;
@@ -107,7 +107,7 @@ export class HeadWatch {
   /**
    * Calls `done` when `heads` has every commit up to this timestamp. Without `atUs`, the server
    * chooses its present. It waits for links and leaders until the returned function is called.
-   * Errors: `server-outdated`, `date-wrong`.
+   * Errors: `date-wrong`.
    */
   mark(atUs: number | undefined, done: WantedMark['done']): () => void {
     const wanted = { serial: ++this.#lastSerial, atUs, done };
@@ -165,11 +165,8 @@ export class HeadWatch {
     if (code !== this.obstacle) this.#events.interrupted?.();
     this.obstacle = code;
     const isLong = this.#parts.yields && (code === 'server-busy' || code === 'server-outdated');
-    this.#cancelTimer = this.#parts.clock.after(isLong ? YIELDED_MS : RETRY_MS, () => {
-      const refused = code === 'server-outdated' ? this.#marks.splice(0) : [];
-      this.#begin();
-      for (const { done } of refused) done(serverOutdated());
-    });
+    const pauseMs = isLong ? YIELDED_MS : RETRY_MS;
+    this.#cancelTimer = this.#parts.clock.after(pauseMs, () => this.#begin());
   }
 
   #awaitAnswer(): void {
@@ -181,6 +178,8 @@ export class HeadWatch {
 
   #onAnswer(answer: HeadsAnswer): void {
     if ('code' in answer) return this.#beginLater(answer.code);
+    // Up to 0.5 a server ignores the list, which its welcome doesn't reveal.
+    if (this.#parts.list && answer.edits === undefined) return this.#beginLater('server-outdated');
     // Networks may repeat frames.
     if (answer.turn !== this.#turn) return;
     const { mark } = answer;
@@ -228,11 +227,6 @@ export class HeadWatch {
     this.#events.listed?.();
   }
 }
-
-export const serverOutdated = (): OxbowError => new OxbowError(
-  'server-outdated',
-  'The server or the leading tab is too old to tell the heads of spaces. Update whichever is older.',
-);
 
 const dateWrong = (): OxbowError => new OxbowError(
   'date-wrong',

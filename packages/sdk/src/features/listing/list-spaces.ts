@@ -65,7 +65,6 @@ function answerTo<A extends AppDefinition>(
       askForNames(machine, question, (answer) => {
         if (isOver) return;
         if (!('code' in answer)) return resolve(answer);
-        if (answer.code === 'server-outdated') return reject(serverOutdated());
         why = answer.code;
         cancelRetry = clock.after(RETRY_MS, ask);
       });
@@ -87,8 +86,3 @@ const badArgument = (wanted: string): OxbowError =>
 
 const unavailable = (why: string, cure: string): OxbowError =>
   new OxbowError('list-unavailable', `Cannot get the spaces from the server (${why}). ${cure}`);
-
-const serverOutdated = (): OxbowError => new OxbowError(
-  'server-outdated',
-  'The server, or the tab that is connected to it, is too old to list spaces. Update it.',
-);

@@ -60,7 +60,7 @@ function cutByTime(
   let endUs = -Infinity;
   for (const [space, entries] of changes) {
     for (const { csn, timestampUs } of entries) {
-      // Older servers tell no timestamps.
+      // A commit may have been stored without a timestamp.
       if (timestampUs === undefined) return undefined;
       if (csn <= (second.get(space) ?? 0)) endUs = Math.max(endUs, timestampUs);
     }

@@ -10,7 +10,7 @@ import type { AppDefinition } from '../../model/index.js';
 import { OxbowError, type SpaceId } from '../../protocol/index.js';
 import { stallOf } from '../../replica/health.js';
 import type { Stall } from '../../replica/primitives/stall.js';
-import { serverOutdated, type HeadWatch } from '../heads/head-watch.js';
+import type { HeadWatch } from '../heads/head-watch.js';
 import { REFRESHES_MAX, type Refresh } from '../stored-spaces/refresh.js';
 import { StoredSpaces, type StoreNews } from '../stored-spaces/stored-spaces.js';
 import { readSummaries } from '../stored-spaces/stored.js';
@@ -42,8 +42,8 @@ export interface DownloaderConfig {
 /** A call of `whenCurrent`. */
 interface Waiter {
   readonly done: Done<void>;
-  /** The watches that were asked for all heads up to the present, and which have answered. */
-  readonly marks: Map<HeadWatch, { isReached: boolean; cancel?: () => void }>;
+  /** The watch that was asked for all heads up to the present, and whether it has answered. */
+  mark?: { readonly watch: HeadWatch; isReached: boolean; cancel?: () => void };
   /** The head of each space when the call first knew it. Later commits need not be awaited. */
   readonly heads: Map<SpaceId, Head>;
 }
@@ -135,7 +135,7 @@ export class Downloader<A extends AppDefinition> {
 
   /** See `OfflineSpaces.whenCurrent`. The returned function ends the wait. */
   whenCurrent(done: Done<void>): () => void {
-    const waiter: Waiter = { done, marks: new Map(), heads: new Map() };
+    const waiter: Waiter = { done, heads: new Map() };
     this.#waiters.add(waiter);
     this.#stepSoon();
     return () => this.#forget(waiter);
@@ -220,27 +220,28 @@ export class Downloader<A extends AppDefinition> {
     this.#watched.set(this.#listener, isOnline ? this.#plan.watched : []);
   }
 
-  get #watches(): readonly HeadWatch[] {
-    return this.#names.size === 0 ? [] : this.#watched.watches;
+  get #headWatch(): HeadWatch | undefined {
+    return this.#names.size === 0 ? undefined : this.#watched.watch;
   }
 
   /** True if both the copy and the head of each space are known. */
   get #knowsAll(): boolean {
-    return !this.#isReading && this.#watches.every(({ obstacle }) => obstacle === undefined)
+    return !this.#isReading && this.#headWatch?.obstacle === undefined
       && [...this.#names].every((space) => this.#watched.headOf(space) !== undefined);
   }
 
   #watchStall(): Stall | undefined {
-    for (const { obstacle: code } of this.#watches) {
-      if (code === 'server-outdated') return stallFrom(serverOutdated());
-      if (code === 'not-leader') {
-        const message = 'Changes of some spaces are not heard of, because their server is unreachable or not yet updated. It is asked again.';
-        return { code: 'no-progress', message };
-      }
-      if (code === 'server-busy' || code === 'no-answer') {
-        const message = 'The server does not tell at present which spaces have changed. It is asked again.';
-        return { code: code === 'no-answer' ? 'no-progress' : code, message };
-      }
+    const code = this.#headWatch?.obstacle;
+    if (code === 'server-outdated') {
+      return { code, message: 'The server is too old to watch a list of spaces. Update it.' };
+    }
+    if (code === 'not-leader') {
+      const message = 'Changes of some spaces are not heard of, because their server is unreachable. It is asked again.';
+      return { code: 'no-progress', message };
+    }
+    if (code === 'server-busy' || code === 'no-answer') {
+      const message = 'The server does not tell at present which spaces have changed. It is asked again.';
+      return { code: code === 'no-answer' ? 'no-progress' : code, message };
     }
     return undefined;
   }
@@ -269,7 +270,7 @@ export class Downloader<A extends AppDefinition> {
       for (const waiter of this.#waiters) if (this.#isSatisfied(waiter)) this.#answer(waiter);
     });
     if (this.#obstacle !== undefined) return;
-    for (const waiter of this.#waiters) this.#askForMarks(waiter);
+    for (const waiter of this.#waiters) this.#askForMark(waiter);
     for (const step of this.#plan.next(now)) this.#run(step);
     const atMs = this.#plan.deadlineMs(now);
     if (!this.#plan.isRead || atMs >= (this.#timer?.atMs ?? Infinity)) return;
@@ -296,23 +297,23 @@ export class Downloader<A extends AppDefinition> {
 
   // ---- `whenCurrent`
 
-  #askForMarks(waiter: Waiter): void {
-    for (const watch of this.#watches) {
-      if (waiter.marks.has(watch)) continue;
-      const mark: { isReached: boolean; cancel?: () => void } = { isReached: false };
-      waiter.marks.set(watch, mark);
-      mark.cancel = watch.mark(undefined, (reached) => {
-        if (reached instanceof OxbowError) return this.#answer(waiter, reached);
-        mark.isReached = true;
-        this.#stepSoon();
-      });
-    }
+  #askForMark(waiter: Waiter): void {
+    const watch = this.#headWatch;
+    if (watch === undefined || waiter.mark?.watch === watch) return;
+    const mark: Waiter['mark'] = { watch, isReached: false };
+    waiter.mark = mark;
+    mark.cancel = watch.mark(undefined, (reached) => {
+      if (reached instanceof OxbowError) return this.#answer(waiter, reached);
+      mark.isReached = true;
+      this.#stepSoon();
+    });
   }
 
-  #isSatisfied({ marks, heads }: Waiter): boolean {
+  #isSatisfied({ mark, heads }: Waiter): boolean {
     const plan = this.#plan;
     if (this.#obstacle !== undefined || !this.#knowsAll) return false;
-    for (const watch of this.#watches) if (!marks.get(watch)?.isReached) return false;
+    const watch = this.#headWatch;
+    if (watch !== undefined && (mark?.watch !== watch || !mark.isReached)) return false;
     let isWaiting = false;
     for (const space of this.#names) {
       if (!plan.isWaiting(space)) continue;
@@ -331,7 +332,7 @@ export class Downloader<A extends AppDefinition> {
 
   #forget(waiter: Waiter): void {
     this.#waiters.delete(waiter);
-    for (const { cancel } of waiter.marks.values()) cancel?.();
+    waiter.mark?.cancel?.();
   }
 }
 

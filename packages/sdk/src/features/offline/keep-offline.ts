@@ -36,8 +36,8 @@ export interface OfflineSpaces {
   readonly stateOf: (name: string) => OfflineState | undefined;
   /**
    * Waits until each space is either refused, or on disk with everything that the server had
-   * committed before this call. Offline it waits for a connection. Errors: `server-outdated`,
-   * `offline-stopped`, `replica-closed`, and the reason of the signal.
+   * committed before this call. Offline it waits for a connection. Errors: `offline-stopped`,
+   * `replica-closed`, and the reason of the signal.
    */
   readonly whenCurrent: (waiting?: Waiting) => Promise<OfflineProgress>;
   /** Ends the downloads. The copies stay on the device until `replica.forget` deletes them. */

@@ -109,5 +109,5 @@ export class LeaderTasks<A extends AppDefinition, Task, Value> {
 
 const leaderTabSilent = (): OxbowError => new OxbowError(
   'leader-tab-silent',
-  'The tab that has the store does not answer, perhaps because it runs an older build. Reload the other tabs.',
+  'The tab that has the store does not answer. Reload the other tabs.',
 );

@@ -14,7 +14,7 @@ import {
 } from '../../replica/disk/store-keys.js';
 import type { PersistOp } from '../../replica/primitives/outputs.js';
 
-/** The last commit that a copy of a space has. Version 0.5 leaves out `at`. */
+/** The last commit that a copy of a space has. A record that was stored before 0.6 has no `at`. */
 export type Position = Pick<SpaceHead, 'history' | 'csn'> & { readonly at?: number | undefined };
 
 /** What the records in `meta` say about one space. */

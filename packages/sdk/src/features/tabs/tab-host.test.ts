@@ -9,7 +9,7 @@ import { failed, succeeded } from '../../drivers/storage/store-queue.js';
 import { lockName, type TabDriver } from './tab-driver.js';
 import { ReplicaHealth } from '../../api/health.js';
 import { promised } from '../../host/promised.js';
-import { OxbowError, type SpaceId } from '../../protocol/index.js';
+import { OxbowError, SDK_VERSION, type SpaceId } from '../../protocol/index.js';
 import { closeTimeoutMs, lingerMs, spacesOpenMax } from '../../protocol/data/limits.js';
 import { writeBundle } from '../../protocol/exchange/bundle.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
@@ -107,10 +107,12 @@ function profile(of: {
       await settle();
     }
   };
-  const start = async (user?: string, ownStorage = storage): Promise<Tab> => {
+  /** `retell` changes what this tab posts to the others. */
+  const start = async (user?: string, ownStorage = storage, retell?: Retell): Promise<Tab> => {
     const own = new FreezableClock(clock);
     // Like in a page, the present turn ends before the next message arrives.
     const driver = tabs.tab((task) => { own.after(0, task); });
+    if (retell !== undefined) retellPosts(driver, retell);
     const reports: string[] = [];
     const host = new TabHost<App>({
       app, clock: own, entropy: seededEntropy(++seed), dev: true, storage, user,
@@ -137,6 +139,16 @@ function profile(of: {
     return { host, driver, clock: own, reports, open, crash };
   };
   return { clock, server, storage, start, settle, pass };
+}
+
+type Retell = (json: string) => string;
+
+function retellPosts(driver: TabDriver, retell: Retell): void {
+  const join = driver.channel.bind(driver);
+  driver.channel = (name, received) => {
+    const channel = join(name, received);
+    return { ...channel, post: (message) => channel.post(JSON.parse(retell(JSON.stringify(message)))) };
+  };
 }
 
 /** A memory storage whose stores are changed by `change` when they are opened. */
@@ -1427,5 +1439,45 @@ describe('a user who was verified while the leader tab could not save', () => {
     await second.crash();
     await third.crash();
     expect((await start()).host.machine.user).toBe('ann');
+  });
+});
+
+describe('tabs of different releases', () => {
+  test("name the SDK's version in their first messages, and work with tabs that don't", async () => {
+    const { start, settle, storage } = profile();
+    const named = new Set<string>();
+    const withoutVersion: Retell = (json) => {
+      const { sdkVersion, ...message } = JSON.parse(json) as { kind: string; sdkVersion?: string };
+      if (sdkVersion === SDK_VERSION) named.add(message.kind);
+      return JSON.stringify(message);
+    };
+    await start(undefined, storage, withoutVersion);
+    const follower = await start(undefined, storage, withoutVersion);
+    const receipt = (await follower.open()).mutate('put', put('x'), 1);
+    await settle();
+    expect(receipt.stage).toBe('committed');
+    expect([...named].sort()).toEqual(['connect', 'lead', 'seek']);
+  });
+
+  test.each<[string, Retell]>([
+    ['has no features in its welcome', (json) => json.replace(/,\\"features\\":\[.*?\]/, '')],
+    ['has no version of the app in its status', (json) => json.replace(/,"appVersion":\d+/g, '')],
+  ])('refuse a leader tab that %s, and take over the store without a loss', async (_, retell) => {
+    const { start, pass, storage } = profile();
+    const old = await start(undefined, storage, retell);
+    old.host.goOffline();
+    const before = await old.open();
+    const unsent = before.mutate('put', put('x'), 1);
+    const fresh = await start();
+    expect(fresh.host.machine.links).toMatchObject([
+      { state: 'refused', code: 'protocol-version', reason: expect.stringMatching(/too old.*eload the other tabs/) },
+    ]);
+    fresh.host.open('room', () => undefined);
+    await pass(30_000);
+    const room = await fresh.open();
+    const later = room.mutate('put', put('y'), 2);
+    await pass(1_000);
+    expect([unsent.stage, later.stage]).toEqual(['committed', 'committed']);
+    expect(items(room)).toEqual(['x@a', 'y@a']);
   });
 });

@@ -35,7 +35,7 @@ import type { Profile } from '../../replica/disk/profile.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
 import type { StoredRecords } from '../../replica/disk/store-keys.js';
 import { TabMachine } from './machine/tab-machine.js';
-import { suitsServerBetter, type TabMessage } from './machine/tab-message.js';
+import { refusalOfLeaderTab, suitsServerBetter, type TabMessage } from './machine/tab-message.js';
 import type { HostConfig } from '../../host/host-config.js';
 import { tooManySpaces } from '../../host/host-errors.js';
 import { ReplicaHost } from '../../host/replica-host.js';
@@ -642,7 +642,11 @@ export class TabHost<A extends AppDefinition = AppDefinition> extends ReplicaHos
       return this.#forgetting.get(id)?.(
         refusal ? failed(new OxbowError(refusal.code, refusal.message)) : succeeded(undefined));
     }
-    if (!this.#isLeading && message.kind === 'status') this.#toldUnsynced = message.unsynced ?? 0;
+    if (!this.#isLeading && message.kind === 'status') {
+      const refusal = refusalOfLeaderTab(message);
+      if (refusal !== undefined) return this.#tabs?.turnDownLeaderTab(refusal, this.now);
+      this.#toldUnsynced = message.unsynced;
+    }
     if (!this.#isLeading && message.kind === 'unfinished') {
       return this.showUnfinished(message.spaces);
     }

@@ -5,6 +5,7 @@
  */
 import type { TabChannel } from './tab-driver.js';
 import type { LinkEvents } from '../../drivers/transport/transport.js';
+import { SDK_VERSION } from '../../protocol/index.js';
 import type { Profile } from '../../replica/disk/profile.js';
 import type { TabMessage } from './machine/tab-message.js';
 
@@ -14,19 +15,24 @@ import type { TabMessage } from './machine/tab-message.js';
  */
 const WIRE_VERSION = 1;
 
+/** A tab's first messages name its `SDK_VERSION`. Tabs up to 0.11 leave it out. */
+interface Greeting {
+  readonly sdkVersion?: string;
+}
+
 type Message =
   /** Asks which tab is the leader tab. */
-  | { readonly kind: 'seek' }
+  | ({ readonly kind: 'seek' } & Greeting)
   /** The sender is the leader tab. `unsynced`: see `LeaderTabStatus`. */
-  | { readonly kind: 'lead'; readonly profile: Profile; readonly unsynced?: number }
+  | ({ readonly kind: 'lead'; readonly profile: Profile; readonly unsynced: number } & Greeting)
   /** The sender is becoming the leader tab. */
   | { readonly kind: 'rising' }
   /** A user signs out, so the store will be deleted now. */
   | { readonly kind: 'deleted' }
   /** Opens a link. `seat` is the sender's tab number. */
-  | {
+  | ({
       readonly kind: 'connect'; readonly to: string; readonly link: number; readonly seat: number;
-    }
+    } & Greeting)
   | { readonly kind: 'accept'; readonly to: string; readonly link: number }
   | {
       readonly kind: 'close'; readonly to: string; readonly link: number; readonly reason: string;
@@ -106,12 +112,12 @@ export class TabWire {
   }
 
   seek(): void {
-    this.#post({ kind: 'seek' });
+    this.#post({ kind: 'seek', sdkVersion: SDK_VERSION });
   }
 
   lead(profile: Profile, unsynced = 0): void {
     this.#leader = undefined;
-    this.#post({ kind: 'lead', profile, unsynced });
+    this.#post({ kind: 'lead', profile, unsynced, sdkVersion: SDK_VERSION });
   }
 
   rising(): void {
@@ -129,7 +135,7 @@ export class TabWire {
     const link = ++this.#lastLink;
     const opened: Opened = { to, link, events, isOpen: false };
     this.#opened = opened;
-    this.#post({ kind: 'connect', to, link, seat: tabNumber });
+    this.#post({ kind: 'connect', to, link, seat: tabNumber, sdkVersion: SDK_VERSION });
     return () => this.#abandon(opened);
   }
 

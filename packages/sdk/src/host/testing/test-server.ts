@@ -247,7 +247,7 @@ export class TestServer {
     if (refusal !== undefined) return link.send(encodeMessage({ kind: 'fail', ...refusal }));
     const { user, appVersion } = this;
     link.send(encodeMessage({
-      kind: 'welcome', version: hello.versions[1], replica: hello.replica, user,
+      kind: 'welcome', version: hello.versions[1], replica: hello.replica, user, features: [],
       ...(appVersion !== undefined && { appVersion }),
     }));
   }

@@ -14,10 +14,7 @@ const KI = 1024;
 export const keyCharsMax = 400;
 /** How many fields one index may have. Error: `bad-app`. */
 export const indexFieldsMax = 8;
-/**
- * How many different elements one row may have in an index with `each()`. Up to version 0.4, this
- * was also the limit for words. Error: `bad-key`.
- */
+/** How many different elements one row may have in an index with `each()`. Error: `bad-key`. */
 export const entriesPerRowMax = 2000;
 /** How many different words one row may have in an index with `words()`. Error: `bad-key`. */
 export const wordsPerRowMax = 20_000;

@@ -26,10 +26,7 @@ export class Rejection {
   }
 }
 
-/**
- * What `insert` throws. Unlike other thrown rejections, it counts as a failed check. An older
- * server doesn't know that, and rejects the update without trying its alternatives.
- */
+/** What `insert` throws. Unlike other thrown rejections, it counts as a failed check. */
 export class KeyInUse extends Rejection {
   readonly insertedInto: string;
 

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { expect, it } from 'vitest';
-import { formerWordsOf, wordsOf } from './words.js';
+import { wordsOf } from './words.js';
 
 it.each([
   ["Don't re-use_it: 3.5 m²!", 'don t re use it 3 5 m2'],
@@ -33,11 +33,8 @@ it('a text has the same words in NFC and in NFD, and its words are split no furt
   expect(differing.map((text) => text.charCodeAt(1).toString(16))).toEqual([]);
 });
 
-// A server must know the words of each released backend (run/former-words.ts). So other words need
-// a new version in `Work.words`, and these hashes must not change.
-it.each([
-  ['0.3', formerWordsOf, '4be51fc6bfa9efc5'], ['0.4', wordsOf, 'c823ad83346db6dd'],
-])('every char is treated as in version %s, whatever the version of Unicode', (_, split, hash) => {
-  const words = JSON.stringify(split(BASIC_PLANE.join(' ')));
-  expect(createHash('sha256').update(words).digest('hex').slice(0, 16)).toBe(hash);
+// A check must find the same rows on all devices and servers, so this hash must not change.
+it('every char is treated the same, whatever the version of Unicode', () => {
+  const words = JSON.stringify(wordsOf(BASIC_PLANE.join(' ')));
+  expect(createHash('sha256').update(words).digest('hex').slice(0, 16)).toBe('c823ad83346db6dd');
 });

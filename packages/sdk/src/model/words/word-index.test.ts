@@ -6,7 +6,7 @@ import { Chance } from '../rows/chance.js';
 import type { ListPart } from '../rows/table-shape.js';
 import { Transaction } from '../rows/transaction.js';
 import { startBounds } from '../values/key.js';
-import { formerWordsOf, wordsByRules, wordsOf } from '../values/words.js';
+import { plainWordsOf, wordsByRules, wordsOf } from '../values/words.js';
 import { BlockHit } from './block-hits.js';
 import { BLOCK_CHARS, Slice } from './word-index.js';
 
@@ -58,7 +58,7 @@ test('the shortcut for ASCII gives the same words as the rules', () => {
 test('the table for Latin, Greek and Cyrillic gives the same words as the regular expressions', () => {
   const texts = Array.from({ length: 0x55a }, (_, code) => String.fromCharCode(code))
     .map((char) => `${char}Я${char}b ${char} Σ${char.repeat(70)}`);
-  for (const text of [...texts, 'Слово, Éa '.repeat(1_000)]) expect(wordsByRules(text)).toEqual(formerWordsOf(text));
+  for (const text of [...texts, 'Слово, Éa '.repeat(1_000)]) expect(wordsByRules(text)).toEqual(plainWordsOf(text));
 });
 
 test.each([1, 2, 3, 4])('the index gives the hits, order, steps and read sets of a sorted map of all indexKeys (seed %i)', (seed) => {

@@ -57,8 +57,7 @@ const DROPPED = 'gone-';
 /**
  * The history of a replica that has dropped the rows of a space, and kept its place in it: the csn
  * and the numbers of its own updates. That history is foreign to everybody else. So peers send no
- * commits, a server sends all rows, and other tabs take over the empty space. Older builds do the
- * same without knowing this name.
+ * commits, a server sends all rows, and other tabs take over the empty space.
  */
 export const droppedHistory = (history: string): string => DROPPED + realHistory(history);
 

@@ -115,7 +115,7 @@ export interface FormerPlace {
   readonly csns?: Parts | undefined;
   /** Set if another replica made the commit that `after` names in the update's own space. */
   readonly prior?: PriorCommit | undefined;
-  /** The outcome of its last commit. Clients of version 0.6 do not send it. */
+  /** The outcome of its last commit. Updates that were reissued before 0.7 lack it. */
   readonly outcome?: Outcome | undefined;
   /** For each space that the device had open, the `hashOfRows` of what that commit wrote there. */
   readonly rows?: Parts | undefined;

@@ -149,7 +149,7 @@ export class ExchangeReceiver {
     this.#knownCsn = summary.csn;
     const open: Open = {
       kind: 'open', space, round: this.#round, wants, summary, settledSeq,
-      ...(holder.keepsOrder === true && { keepsOrder: true }),
+      keepsOrder: holder.keepsOrder,
       ...(holder.right && { right: holder.right }),
       ...(holder.recovery && { recovery: holder.recovery }),
       ...(begunCsn !== undefined && { begunCsn }),

@@ -295,8 +295,7 @@ export class ExchangeSender {
     this.#broughtChars = 0;
     this.#peer.seqs.clear();
     const { holder, isAuthority, self, hasSent = () => false } = this.#config;
-    const link = { keepsOrder: open.keepsOrder === true, hasSent };
-    this.#delays = open.wants === 'updates' ? holder.delays?.(link) : undefined;
+    this.#delays = open.wants === 'updates' ? holder.delays?.({ hasSent }) : undefined;
     for (const [replica, seq] of byReplica(open.summary.vector)) {
       // A peer can name any number of invented replicas. So a server remembers only those that it
       // knows.

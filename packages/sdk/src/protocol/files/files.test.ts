@@ -2,12 +2,11 @@ import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { SEED } from '../../../../../test/chance.js';
 import { mutate, seededChance } from '../testing/mutate.js';
-import { readPastQuestion } from '../wire/past.js';
 import {
   chunkCount, fileIdOf, fileIdsIn, hashOfChunk, hashOfList, isFileId, pieceBytes, sizeOfFile,
 } from './file-id.js';
 import { filesUrlOf, fileTarget, OCTET_STREAM, safeType } from './routes.js';
-import { readTicket, TICKET_QUESTION } from './ticket.js';
+import { readTicket } from './ticket.js';
 
 const sha256 = (bytes: Uint8Array | string): Buffer => createHash('sha256').update(bytes).digest();
 const list = sha256('abc');
@@ -55,7 +54,6 @@ test.each([
   expect(safeType(type)).toBe(type);
 });
 
-test('a server without files can read the question for a ticket, and its answers are no tickets', () => {
-  expect(readPastQuestion(TICKET_QUESTION)).toEqual({ at: 0 });
+test('other answers are no tickets', () => {
   expect([undefined, null, 7, { rows: [] }].flatMap((past) => readTicket(past) ?? [])).toEqual([]);
 });

@@ -11,7 +11,7 @@
  * | `GET ID/N?part=A-B` | | 200, the bytes of the chunk from A to before B |
  * | `POST ID/N?part=A-B` | these bytes | 202, `{ have }`: where to go on. At the end, 204 |
  *
- * Parts are for links that break before a whole chunk has crossed. Older servers ignore `part`.
+ * Parts are for links that break before a whole chunk has crossed.
  *
  * To upload, post the list, then the missing chunks, and repeat both until the answer is `stored`.
  * A refusal has one of `FILE_STATUS`, and `{ code, message }` as JSON.

@@ -4,19 +4,17 @@
  * video. A signed URL opens one file, until the ticket ends.
  *
  * The client asks over its link, for a space that it has open: a `barrier` with `TICKET_QUESTION`
- * as its `past`. Routers and tabs of all versions pass that on. The answers:
+ * as its `past`. Routers and tabs pass that on. The answers:
  *
  * | answer | meaning |
  * | --- | --- |
  * | `barrier-at` whose `past` is a `Ticket` | here it is |
  * | `barrier-failed` with `files-off` | the app or the server takes no files |
- * | any other `barrier-at`, `history-off`, `history-missing` | the server is too old |
  * | any other `barrier-failed` | ask again soon |
  */
 import type { FileId } from './file-id.js';
 
-/** A server that knows no files takes this for a question about the year 1970. */
-export const TICKET_QUESTION = { at: 0, ticket: true } as const;
+export const TICKET_QUESTION = { ticket: true } as const;
 
 export const isTicketQuestion = (past: unknown): boolean =>
   typeof past === 'object' && past !== null && 'ticket' in past && past.ticket === true;

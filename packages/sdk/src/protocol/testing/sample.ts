@@ -91,10 +91,10 @@ export const messages: readonly Message[] = [
   { kind: 'barrier-failed', space: S, id: 2, code: 'not-leader' },
   { kind: 'barrier', space: S, id: 3, past: { at: 1_700_000_000_000_999, after: 'Ym9va2luZw' } },
   { kind: 'barrier-failed', space: S, id: 3, past: 1_600_000_000_000_000, code: 'history-missing' },
-  { kind: 'welcome', version: 2, replica: R, user: 'ann', lists: true, renewal: 1 },
+  { kind: 'welcome', version: 2, replica: R, user: 'ann', renewal: 1 },
   { kind: 'welcome', version: 2, replica: R, user: 'ann', features: ['presence'] },
   { kind: 'welcome', version: 2, replica: R, user: 'ann', leader: 'wss://b.example/sync' },
-  { kind: 'hello', versions: [1, 2], app: 'calendar', appVersion: 3, replica: R, renewal: 1 },
+  { kind: 'hello', versions: [2, 2], sdkVersion: '1.2.3', app: 'calendar', appVersion: 3, replica: R, renewal: 1 },
   { kind: 'ping' },
   { kind: 'pong' },
 ];

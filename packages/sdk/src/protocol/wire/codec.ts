@@ -123,7 +123,6 @@ function readRareMessage(kind: Rare, fields: Fields): Message {
           keys: list(fields.keys, 'keys', limits.serverKeysMax, (key) =>
             text(key, '', limits.publicKeyCharsMax)),
         }),
-        ...(fields.lists === true && { lists: true }),
         ...readFeatures(fields),
         ...(fields.leader !== undefined && { leader: linkUrl(fields.leader, 'leader') }),
         ...readRenewal(fields),
@@ -198,6 +197,9 @@ function readHello(fields: Fields): Hello {
   const hello: Hello = {
     kind: 'hello',
     versions: [oldest, newest],
+    ...(fields.sdkVersion !== undefined && {
+      sdkVersion: text(fields.sdkVersion, 'sdkVersion', limits.codeCharsMax),
+    }),
     app: name(fields.app, 'app', limits.nameCharsMax),
     appVersion: integer(fields.appVersion, 'appVersion'),
     replica: replicaId(fields.replica, 'replica'),
@@ -237,7 +239,6 @@ function readOpen(fields: Fields): Open {
     summary: readSummary(fields.summary),
     settledSeq: integer(fields.settledSeq, 'settledSeq'),
     ...(fields.newest === undefined ? {} : { newest: readMark(fields.newest) }),
-    ...(fields.keepsOrder === true && { keepsOrder: true }),
     ...((fields.right === 'r' || fields.right === 'rw') && { right: fields.right }),
     ...(fields.recovery !== undefined && { recovery: readRecovery(fields.recovery) }),
     ...(fields.begunCsn !== undefined && { begunCsn: integer(fields.begunCsn, 'begunCsn') }),

@@ -11,7 +11,7 @@ export interface FrameRule {
    */
   readonly of: 'link' | 'space' | 'either';
   /**
-   * Older programs end the link at an unknown frame. So this one goes only to a side whose welcome
+   * A program ends the link at an unknown frame. So this one goes only to a side whose welcome
    * has announced the feature. Undefined: `decodeMessage` reads it.
    */
   readonly feature?: string;

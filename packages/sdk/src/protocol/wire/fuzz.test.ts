@@ -56,7 +56,7 @@ const peerMessages: readonly PeerMessage[] = [
   { kind: 'unsigned', space: S, csn: 3 },
   { kind: 'members', spaces: ['tag'], isAlone: true },
   { kind: 'withheld', space: S, why: 'too-far-behind' },
-  { kind: 'digests', space: S, digests: [{ replica, from: 2, to: 5, sum: 77 }] },
+  { kind: 'digests', space: S, digests: [{ replica, from: 2, to: 5, hash: 'ab12' }] },
   { kind: 'rival', space: S, update: signed },
   { kind: 'hand-over', space: S, user: 'ann', signature: 'signature' },
   { kind: 'taken', space: S, vector: { [replica]: 4 } },
@@ -125,7 +125,7 @@ const targets: readonly Target[] = [
     name: 'decodeNote',
     seeds: [JSON.stringify({
       history: 'h1', csn: 3, hasServer: false, isSaved: true, doubted: { [replica]: 2 },
-      tentative: [{ replica, from: 1, to: 4 }], links: [{ replica, user: 'ann', why: 'outdated' }],
+      tentative: [{ replica, from: 1, to: 4 }], links: [{ replica, user: 'ann', why: 'not-certified' }],
     })],
     again: (text) => JSON.stringify(decodeNote(text)),
   },

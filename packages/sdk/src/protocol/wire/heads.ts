@@ -23,8 +23,8 @@
  * | | `mark` | is reached, but for the spaces in `held`. Or `code`: it cannot be reached |
  * | | `code` | instead of all: the watch has ended, and why |
  *
- * The watch of a list begins with the empty edit 0, which older programs ignore. It tells the head
- * of each new name, and then each change. The csn is 0 if the space is empty or may not be read.
+ * The watch of a list begins with the empty edit 0. It tells the head of each new name, and then
+ * each change. The csn is 0 if the space is empty or may not be read.
  * Its marks are always for the present, and their answers have no timestamp. `isListed` is
  * false while no leader can be found to watch some of the names.
  */
@@ -62,7 +62,7 @@ export interface HeadsQuestion {
   readonly mark?: { readonly serial: number; readonly at?: number | undefined } | undefined;
   /**
    * Set by devices, which are many and can wait. Their watches take turns when a node is full, and
-   * never take the place of a backend's. Older servers ignore this.
+   * never take the place of a backend's.
    */
   readonly yields?: boolean | undefined;
   readonly ends?: boolean | undefined;

@@ -58,8 +58,6 @@ export interface TentativeRun {
 
 /** A link to a server, as the updates of one space see it. */
 export interface Sending {
-  /** See `Open.keepsOrder`. */
-  readonly keepsOrder: boolean;
   /** True if the server has got that update of another space, or will get it before the next. */
   hasSent(space: SpaceId, id: UpdateId): boolean;
   /** True if this server takes that update of a peer from us. Undefined: it takes none. */

@@ -6,7 +6,7 @@
  * | frame | from | what it says |
  * | --- | --- | --- |
  * | `hello` | the device | as on any link, but its replica id begins with `KEEP_PREFIX` |
- * | `welcome` | the node | with the feature `keep`. An older node takes the link for a usual one |
+ * | `welcome` | the node | with the feature `keep`, if the node runs with `--keep` |
  * | `keep` | the device | store this file in place of my earlier one |
  * | `keep-find` | the device | give me one file of this space that I do not have |
  * | `kept` | the node | the answer to either |
@@ -23,7 +23,7 @@ import { readSignedUpdate, type SignedUpdate } from './peer-message.js';
 import { parsed } from './record-codec.js';
 import { readSigned, type Certificate, type Signed } from './signed.js';
 
-/** With an id of its own, the link does not replace the device's usual link at an older node. */
+/** With an id of its own, the link does not replace the usual one at a node without `--keep`. */
 export const KEEP_PREFIX = 'keep_';
 export const KEEP_FEATURE = 'keep';
 /** The length of a file as JSON. */

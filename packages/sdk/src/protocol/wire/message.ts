@@ -49,6 +49,8 @@ export interface Hello {
   readonly kind: 'hello';
   /** The oldest and the newest protocol version that the sender speaks. */
   readonly versions: readonly [oldest: number, newest: number];
+  /** The sender's `SDK_VERSION`. It is missing up to 0.11, and from programs without the SDK. */
+  readonly sdkVersion?: string;
   readonly app: string;
   readonly appVersion: number;
   readonly replica: ReplicaId;
@@ -79,16 +81,17 @@ export interface Welcome {
    * (signed.ts).
    */
   readonly keys?: readonly string[];
-  /** True if the sender answers questions for the names of spaces (listing.ts). */
+  /** Only sent, because clients of 0.11 ask for the names of spaces only if it is true. */
   readonly lists?: boolean;
   /**
-   * The names of optional features whose frames the sender understands, such as `presence`. Older
-   * programs end the link at an unknown frame, so a frame is sent only if its feature is named.
+   * The names of optional features whose frames the sender understands, such as `presence`. An
+   * unknown frame ends the link, so a frame is sent only if its feature is named. A welcome without
+   * this list is refused, because its sender is too old to keep the order across spaces.
    */
   readonly features?: readonly string[];
   /**
    * In a repeated welcome: "your rights may have changed, so repeat your hello with a fresh token
-   * and this number". Older clients ignore a repeated welcome.
+   * and this number".
    */
   readonly renewal?: number;
   /** In a repeated welcome: "I forward most of your updates to the node with this address". */
@@ -119,24 +122,21 @@ export interface Open {
    * shows the receiver whether a copy of it exists.
    */
   readonly newest?: Mark;
-  /**
-   * True if the sender is a server that executes each update only after its predecessors in other
-   * spaces (`Order`). Otherwise the receiver must wait for their commits itself.
-   */
-  readonly keepsOrder?: boolean;
+  /** Only sent, because without it a client of 0.11 waits for each commit in another space. */
+  readonly keepsOrder?: boolean | undefined;
   /**
    * From a server: the receiver's present right to the space. When the right changes, the server
-   * sends `open` again. Older servers leave it out.
+   * sends `open` again.
    */
   readonly right?: 'r' | 'rw';
   /** Set by a server during the waiting period of a recovery. It asks again when that ends. */
   readonly recovery?: RecoveryInfo;
   /**
    * The `csn` of a full transfer of which the sender has a part. A server goes on with those rows
-   * if it still has them. Older programs ignore this field.
+   * if it still has them.
    */
   readonly begunCsn?: number;
-  /** From a client that has commits. Older programs leave it out, and ignore it. */
+  /** From a client that has commits. */
   readonly last?: LastCommits;
 }
 /** Tells a client's commits from others with the same numbers, which a server on old data makes. */
@@ -300,7 +300,7 @@ export interface Fail {
   readonly redirect?: string;
   /**
    * With `access-ended`: the history of the server. A receiver with another history learns that a
-   * restore may have taken back its commits, too. Older servers leave it out.
+   * restore may have taken back its commits, too.
    */
   readonly history?: string;
   /** With `access-ended` and `keepOwnUpdatesDays`: when the space with the rights was deleted. */
@@ -309,7 +309,7 @@ export interface Fail {
 /**
  * "Up to which csn must I read, to see everything that was acknowledged to anybody before I asked?"
  * The server first makes sure that it is still the leader. It answers after it has sent the commits
- * up to that csn, as far as flow control allows. Since version 2.
+ * up to that csn, as far as flow control allows.
  */
 export interface Barrier {
   readonly kind: 'barrier';
@@ -318,13 +318,13 @@ export interface Barrier {
   readonly id: number;
   /**
    * Instead, a `PastQuestion`, a `ReportTask` or the question for a ticket of files. The feature
-   * that reads it checks its form. Sides that do not know this field answer without one. Add no
-   * further use: a new question gets a frame of its own (frames.ts).
+   * that reads it checks its form. Add no further use: a new question gets a frame of its own
+   * (frames.ts).
    */
   readonly past?: unknown;
   /**
    * True: "let the updates of others wait for a moment, because my `transact` keeps failing". False
-   * ends that. It needs the right `all`. The server may ignore it, and older servers do.
+   * ends that. It needs the right `all`. The server may ignore it.
    */
   readonly reserves?: boolean | undefined;
 }

@@ -16,7 +16,7 @@ export interface PastQuestion {
   readonly at: number;
   /**
    * Asks for the present by the server's time instead. The answer is the refusal `moment-ahead`,
-   * with this time in `past`. Older servers read at `at`.
+   * with this time in `past`.
    */
   readonly isNow?: boolean | undefined;
   /** `next` of the page before. Undefined: begin with the first row. */
@@ -32,7 +32,7 @@ export interface PastPage {
    * The row that records the present form of the space, if it has one (model/define/steps-run.ts).
    */
   readonly form?: Row | undefined;
-  /** The history to which the rows belong. Older servers leave it out. */
+  /** The history to which the rows belong. */
   readonly history?: string | undefined;
 }
 

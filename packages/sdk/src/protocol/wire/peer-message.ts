@@ -23,7 +23,7 @@
  * | `file-slice` | a peer | the peer that has asked |
  * | `hand-over` | a replica without a certificate | a peer |
  * | `taken` | a peer | the author of the updates |
- * | `marker` | a peer | a peer that has named `snapshot` in `members` |
+ * | `marker` | a peer | a peer |
  * | `note` | a peer | the peer that has sent it the marker first |
  * | `present` | a replica, or the server | the server, or a peer |
  * | `signal` | a replica, or the server | the server, or a peer |
@@ -140,7 +140,7 @@ export interface Prove {
   readonly kind: 'prove';
   readonly key: string;
   readonly signature: string;
-  /** In a later proof: the id that the sender has taken since its `hello`. Older builds skip it. */
+  /** In a later proof: the id that the sender has taken since its `hello`. */
   readonly replica?: ReplicaId | undefined;
 }
 
@@ -199,7 +199,7 @@ export interface FileSlice {
 
 const WHY_WITHHELD = [
   'not-certified', 'certificate-ended', 'other-history', 'too-far-behind', 'app-newer',
-  'right-unknown', 'no-right', 'outdated', 'needs-server',
+  'right-unknown', 'no-right', 'needs-server',
 ] as const;
 
 /**
@@ -212,7 +212,6 @@ const WHY_WITHHELD = [
  * - `app-newer`: the sender has written with a newer version of the app than the server had.
  * - `right-unknown`: one of them has no certificate for the space, and cannot make one.
  * - `no-right`: the receiver may not read the space, or the sender may not write to it.
- * - `outdated`: one of them runs a version of Oxbow that cannot check a certificate that is needed.
  * - `needs-server`: the sender has updates that peers cannot accept.
  */
 export type WhyWithheld = typeof WHY_WITHHELD[number];
@@ -229,11 +228,11 @@ export interface Digest {
   readonly replica: ReplicaId;
   readonly from: number;
   readonly to: number;
-  /** A sum of their checksums. Older builds compare only this. */
-  readonly sum: number;
+  /** A sum of their checksums. It is only sent, because peers of 0.11 demand it. */
+  readonly sum?: number;
   /**
-   * A SHA-256 hash over their texts (features/peers/machine/space/signed-updates.ts). Older builds
-   * send none.
+   * A SHA-256 hash over their texts (features/peers/machine/space/signed-updates.ts). Absent if the
+   * sender lacks a signature in the range.
    */
   readonly hash?: string | undefined;
 }
@@ -267,14 +266,14 @@ export interface HandOver {
   readonly signature: string;
 }
 
-/** "I have saved your updates up to these numbers." Older builds heed it only in a hand-over. */
+/** "I have saved your updates up to these numbers." */
 export interface Taken {
   readonly kind: 'taken';
   readonly space: SpaceId;
   readonly vector: VersionVector;
   /**
    * For each of these replicas, the time (`at`) of that update. A copy of the author may have made
-   * another update with the same number. Absent: the sender has no disk, or is an older build.
+   * another update with the same number. Absent: the sender has no disk.
    */
   readonly madeAt?: Readonly<Record<ReplicaId, number>> | undefined;
 }
@@ -303,10 +302,7 @@ export interface Present {
   readonly kind: 'present';
   readonly space: SpaceId;
   readonly replicas: readonly ReplicaId[];
-  /**
-   * Only from a server: the members after a half, a quarter, an eighth … of the ring (Chord). Older
-   * builds neither send nor read them.
-   */
+  /** Only from a server: the members after a half, a quarter, an eighth … of the ring (Chord). */
   readonly fingers?: readonly ReplicaId[] | undefined;
   /** Only in a group without a server: the member that is its primary. */
   readonly primary?: ReplicaId | undefined;
@@ -530,7 +526,7 @@ function readDigest(value: unknown): Digest {
   const from = integer(fields.from, 'from', 1);
   return {
     replica: replicaId(fields.replica, 'replica'),
-    from, to: integer(fields.to, 'to', from), sum: integer(fields.sum, 'sum'),
+    from, to: integer(fields.to, 'to', from),
     ...(fields.hash !== undefined && { hash: text(fields.hash, 'hash', 64) }),
   };
 }

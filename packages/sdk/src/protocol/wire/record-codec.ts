@@ -191,8 +191,7 @@ export const bareText = (fields: BareFields, madeAt = fields.madeAt): string =>
  * The fields always have the same order, whatever their order in the object is, because
  * entry-text.ts relies on it.
  *
- * The timestamp is written into the outcome. Older servers keep that part of the text as it is. A
- * field of its own would be dropped by them, and the nodes of a cluster would have different data.
+ * The timestamp is written into the outcome, where all stored commits have it.
  */
 function commitText(fields: BareFields, madeAt: number | undefined, body?: UpdateBody): string {
   const { csn, at, id, lamport, user, outcome, effects, parts, of } = fields;

@@ -11,13 +11,12 @@ export interface UpdateRange {
   readonly to: number;
 }
 
-const WHY_MISSING = ['no-answer', 'outdated', 'not-certified'] as const;
+const WHY_MISSING = ['no-answer', 'not-certified'] as const;
 
 /**
  * Why a connected device is not in a snapshot.
  *
  * - `no-answer`: its answer did not arrive in time.
- * - `outdated`: it runs a version of Oxbow without snapshots.
  * - `not-certified`: it, or the device that is connected with it, has no valid certificate.
  */
 export type WhyMissing = typeof WHY_MISSING[number];

@@ -1,8 +1,8 @@
 /**
  * Keeps `tx.id()` from repeating across spaces. Its seed is the update's replica id, number and
  * time, but each space numbers its own updates, so a loop over spaces would use one seed many
- * times. Adding the space to the seed would make older servers, tabs and peers draw other ids than
- * the author did. Instead, an update takes a later millisecond if another one with its number has
+ * times. Adding the space to the seed would make a stored update draw other ids than it did for
+ * its author. Instead, an update takes a later millisecond if another one with its number has
  * the present one, and `Context.aheadMs` corrects `tx.now`. Each space uses a number only once, so
  * the lead is below one millisecond per space, however many updates there are.
  */

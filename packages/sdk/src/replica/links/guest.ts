@@ -50,8 +50,9 @@ export class Guest implements Connection {
     return this.#version !== undefined && !this.#isGone;
   }
 
-  get version(): number | undefined {
-    return this.#isGone ? undefined : this.#version;
+  /** See `Hello.sdkVersion`. */
+  get sdkVersion(): string | undefined {
+    return this.#hello?.sdkVersion;
   }
 
   get replica(): ReplicaId {

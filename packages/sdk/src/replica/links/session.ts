@@ -9,8 +9,8 @@
  */
 import { Backoff } from '../../protocol/data/backoff.js';
 import {
-  CLOSE_TOO_LARGE, CLOSE_UNREADABLE, DEFLATE, encodeMessage, OxbowError, protocolVersions,
-  SMALL_MESSAGES,
+  CLOSE_TOO_LARGE, CLOSE_UNREADABLE, DEFLATE, encodeMessage, OxbowError, PROTOCOL_NEWEST,
+  PROTOCOL_OLDEST, protocolVersions, SDK_VERSION, SMALL_MESSAGES,
   type Ack, type Fail, type Hello, type Message, type ReplicaId, type SpaceId, type Welcome,
 } from '../../protocol/index.js';
 import { explain } from '../../protocol/data/explain.js';
@@ -261,11 +261,6 @@ export class Session {
     return this.#state.kind === 'live' ? this.#state.welcome.version : undefined;
   }
 
-  /** See `Welcome.lists`. */
-  get lists(): boolean {
-    return this.#state.kind === 'live' && this.#state.welcome.lists === true;
-  }
-
   /** See `Welcome.features`. False while no link is live. */
   has(feature: string): boolean {
     return this.#state.kind === 'live' && this.#state.welcome.features?.includes(feature) === true;
@@ -449,6 +444,11 @@ export class Session {
     this.cut(error.code, now);
   }
 
+  /** Ends the link as if the other side had refused us, because it can't serve this replica. */
+  turnDown({ code, message }: OxbowError, now: number): void {
+    this.#onFail({ kind: 'fail', code, message }, now);
+  }
+
   send(message: Message): void {
     const { link } = this;
     if (link !== undefined) this.#config.out.send(link, encodeMessage(message));
@@ -519,7 +519,8 @@ export class Session {
     const { app, replica } = this.#config;
     const features = this.#features;
     this.send({
-      kind: 'hello', versions: protocolVersions, app: app.name, appVersion: app.version, replica,
+      kind: 'hello', versions: protocolVersions, sdkVersion: SDK_VERSION,
+      app: app.name, appVersion: app.version, replica,
       ...(token === undefined ? {} : { token }), ...(features && { features }), ...more,
     });
   }
@@ -685,21 +686,11 @@ export class Session {
       } else if (welcome.leader !== undefined) this.#addresses.advised(welcome.leader, now);
       return;
     }
-    const [oldest, newest] = protocolVersions;
-    if (welcome.version < oldest || welcome.version > newest) {
-      const problem = withCure(
-        `Version ${welcome.version} of the protocol is not supported here.`,
-        explain('Update the older side.'),
-      );
-      this.refuse(new OxbowError('protocol-version', problem), now);
-      return;
-    }
     const { link } = this.#state;
     this.#addresses.succeeded();
-    const refusal = this.#config.owner.refusalOf(welcome.user);
-    if (refusal !== undefined) {
-      return this.#onFail({ kind: 'fail', code: refusal.code, message: refusal.message }, now);
-    }
+    const refusal = isSupported(welcome)
+      ? this.#config.owner.refusalOf(welcome.user) : unsupported();
+    if (refusal !== undefined) return this.turnDown(refusal, now);
     this.#answered(now);
     this.#lostMs = undefined;
     this.#refusal = undefined;
@@ -853,6 +844,15 @@ export interface Loss {
   /** True if the other side did not answer at all. */
   readonly isSilent?: boolean;
 }
+
+/** See `Welcome.features`. */
+const isSupported = ({ version, features }: Welcome): boolean =>
+  features !== undefined && version >= PROTOCOL_OLDEST && version <= PROTOCOL_NEWEST;
+
+const unsupported = (): OxbowError => new OxbowError(
+  'protocol-version',
+  withCure('The server or the leader tab is too old.', explain('Update the server, or reload the other tabs.')),
+);
 
 const tooLargeForProxy = (): OxbowError => new OxbowError(
   'message-too-large',

@@ -73,8 +73,6 @@ export interface SyncLinkOwner {
 /** The connection to the peer. We have opened it (session.ts), or another tab has (guest.ts). */
 export interface Connection {
   readonly replica: ReplicaId;
-  /** The version of the protocol, as soon as both sides have agreed on one. */
-  readonly version: number | undefined;
   /** See `SenderConfig.messageChars`. */
   readonly messageChars?: number | undefined;
   /** See `QUIET`. */

@@ -294,8 +294,8 @@ export class SpaceState<A extends AppDefinition> implements Holding {
 
   /**
    * The Lamport counter of the next own update. It must be higher than that of our last committed
-   * update, or the server takes us for a copy. So look that one up, too: older servers sometimes
-   * send rows with a counter that is too low.
+   * update, or the server takes us for a copy. So look that one up, too: rows that were stored by
+   * earlier releases may have a counter that is too low.
    */
   get nextLamport(): number {
     return this.clock.next(this.settledMark(this.ids.replica)?.lamport);

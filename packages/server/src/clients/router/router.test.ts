@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import {
-  encodeMessage, encodePeerMessage, encodeUpdate, signableKey, signableUpdate,
+  encodeMessage, encodePeerMessage, encodeUpdate, SDK_VERSION, signableKey, signableUpdate,
   type CertificateMessage, type PeerMessage,
 } from '@oxbow/sdk/internal';
 import { nodeLimits } from '../limits.js';
@@ -25,6 +25,14 @@ describe('the router of a node', () => {
     expect(bob.entries('b/1')).toHaveLength(1);
     expect(router.servers.get(1)?.store.stored(spaceOf('b/1'))).toBeUndefined();
     expect(router.machine.forwardedConnections).toBe(3);
+  });
+
+  it('tells the leader which version of the SDK a client runs', () => {
+    const router = new TestRouter();
+    const greetings = [...router.servers.values()].map(({ machine }) => vi.spyOn(machine, 'linkForwarded'));
+    router.client('r1').open('a/1');
+    router.settle();
+    expect(greetings.flatMap(({ mock }) => mock.calls.map(([, hello]) => hello.sdkVersion))).toEqual([SDK_VERSION]);
   });
 
   it.each([

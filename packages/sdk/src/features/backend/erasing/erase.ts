@@ -19,7 +19,7 @@ export const ACCESS_OPTIONS: OptionNames<ServerAccess> = { url: true, token: tru
  * If it fails, you can call it again.
  *
  * Errors: `admin-unauthorized`, `admin-disabled`, `node-unreachable`, `not-leader`,
- * `server-outdated`, `bad-space`, `bad-argument`, or the signal's reason.
+ * `bad-space`, `bad-argument`, or the signal's reason.
  *
  * @example
  * ```ts
@@ -64,9 +64,6 @@ async function erase(server: ServerAccess, space: string, flag: string): Promise
   }
   const { code, message } = answerIn(text);
   if (code === 'done') return;
-  if (code === 'method-not-allowed') {
-    throw new OxbowError('server-outdated', 'The server is too old to erase spaces for a backend. Update it.');
-  }
   throw new OxbowError(code, `Cannot erase '${space}'. ${message}`);
 }
 

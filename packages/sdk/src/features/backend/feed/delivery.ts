@@ -10,7 +10,7 @@
  */
 import { backoffMs } from '../../../protocol/data/backoff.js';
 import { OxbowError, type CommitEntry, type SpaceId } from '../../../protocol/index.js';
-import { HeadWatch, serverOutdated, type WatchHost } from '../../heads/head-watch.js';
+import { HeadWatch, type WatchHost } from '../../heads/head-watch.js';
 import type { BackendSpace } from '../backend-space.js';
 import type { Lease } from '../locks/candidate.js';
 import { Timers } from '../timers.js';
@@ -142,7 +142,6 @@ export class Delivery {
   #isRoundSpoiled = false;
   #isBeginning = false;
   #isTurnAsked = false;
-  #toldObstacle: string | undefined;
   #unlistedBeats = 0;
   #onDrained: (() => void) | undefined;
   #isEnded = false;
@@ -189,13 +188,8 @@ export class Delivery {
     this.#timers.after(SAVE_MS, () => this.#beat());
     if (!this.#cursors.isSaving) this.#cursors.save(() => this.#turnSoon());
     const { obstacle } = this.#watch;
-    if (obstacle === 'server-outdated' && this.#toldObstacle !== obstacle) {
-      this.#parts.space.report(serverOutdated());
-    }
-    this.#toldObstacle = obstacle;
-    const isUnlisted = obstacle !== undefined && obstacle !== 'server-outdated';
-    this.#unlistedBeats = isUnlisted ? this.#unlistedBeats + 1 : 0;
-    if (isUnlisted && this.#unlistedBeats === UNLISTED_BEATS) {
+    this.#unlistedBeats = obstacle === undefined ? 0 : this.#unlistedBeats + 1;
+    if (obstacle !== undefined && this.#unlistedBeats === UNLISTED_BEATS) {
       this.#parts.space.report(notListed(obstacle));
     }
     for (const space of this.#dueSince.keys()) {

@@ -265,14 +265,13 @@ export class Reporter {
     const { space, past } = answer;
     if (answer.kind === 'barrier-at') {
       const result = readTaskResult(past);
-      if (result === undefined) return serverOutdated(space);
+      if (result === undefined) return unreadable(space);
       const { pairs, csn, history } = result;
       // The server was restored from a backup since the mark.
       return history === this.#history ? { pairs, csn } : 'other-moment';
     }
     const { code } = answer;
     if (typeof past === 'string') return new OxbowError(code, past);
-    if (code === 'space-not-open') return serverOutdated(space);
     if (code === 'report-too-slow' && ++round.stopped >= STOPPED_MAX) {
       return tooSlow(this.#report, space);
     }
@@ -350,8 +349,8 @@ const byName = ([a]: readonly [string, unknown], [b]: readonly [string, unknown]
 const keptChars = (kept: Kept | undefined): number =>
   (kept?.pairs === undefined ? 0 : charsOf(kept.pairs));
 
-const serverOutdated = (space: string): OxbowError => new OxbowError(
-  'server-outdated', `The server that has '${space}' is too old for reports. Update all nodes.`,
+const unreadable = (space: string): OxbowError => new OxbowError(
+  'bad-message', `Cannot read the server's result for '${space}'. Update all nodes.`,
 );
 
 const tooSlow = (report: string, space: string): OxbowError => new OxbowError(

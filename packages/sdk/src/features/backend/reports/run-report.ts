@@ -65,7 +65,7 @@ type AnyOptions = ReportCallOptions & { readonly args?: Value };
  *
  * Errors: `report-failed`, `report-too-large`, `report-too-slow`, `report-unavailable`,
  * `report-unknown`, `args-invalid`, `history-off`, `history-missing`, `app-outdated`,
- * `server-outdated`, `replica-closed`, or the signal's reason.
+ * `replica-closed`, or the signal's reason.
  *
  * @example
  * ```ts

@@ -1,6 +1,6 @@
 /**
- * Files in a database of their own, so that no update waits for a chunk, and older builds still
- * open the replica's store. Pieces are `ArrayBuffer`s: Safari's private windows refuse `Blob`s.
+ * Files in a database of their own, so that no update waits for a chunk. Pieces are
+ * `ArrayBuffer`s, because Safari's private windows refuse `Blob`s.
  */
 import type { IDBPObjectStore } from 'idb';
 import { IndexedDbConnection, type Attempt } from '../../../drivers/storage/indexeddb-connection.js';

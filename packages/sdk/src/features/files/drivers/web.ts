@@ -27,7 +27,7 @@ const provenWays = new Map<string, RequestCredentials>();
 
 /**
  * Sends cookies to another origin, as a socket does, because a sign-in proxy needs them. The
- * browser then withholds an answer that allows every origin (`*`), as those of older servers do,
+ * browser then withholds an answer that allows every origin (`*`), as those of some proxies do,
  * and doesn't tell why. So unless one way has just worked, both are tried.
  */
 async function send(url: string, request: RequestInit): Promise<Response> {

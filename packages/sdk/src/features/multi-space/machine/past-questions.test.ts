@@ -59,13 +59,6 @@ describe('a question about the past', () => {
     expect(bench.answers).toMatchObject([{ kind: 'rows', rows, next: 'b' }]);
   });
 
-  it('learns that the server keeps no past if the answer has none, as from older servers', () => {
-    const bench = new Bench().connect(1);
-    bench.ask();
-    bench.answer(1, { ...HEAD, csn: 7 });
-    expect(bench.answers).toEqual([{ kind: 'failed', code: 'history-off' }]);
-  });
-
   it('learns from when on the past is known', () => {
     const bench = new Bench().connect(1);
     bench.ask();

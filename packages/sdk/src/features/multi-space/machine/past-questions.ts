@@ -33,8 +33,6 @@ export function askPast(
         const since = typeof past === 'number' ? { since: past } : {};
         return tell({ kind: 'failed', code: answer.code, ...since });
       }
-      // Older servers, and servers without `--history`, do not know such questions.
-      if (past === undefined) return fail('history-off');
       const page = readPastPage(past);
       if (page === undefined) fail('bad-message');
       else tell({ kind: 'rows', ...page, history: page.history ?? history });

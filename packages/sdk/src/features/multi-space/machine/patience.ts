@@ -3,7 +3,7 @@
  * of them share one allowance, because otherwise each of them could be held up in turn.
  *
  * The server usually ends a wait for a peer sooner (server/src/group/peer-patience.ts). The device
- * still needs its own bound for carried updates, older servers, and leaders that change meanwhile.
+ * still needs its own bound for carried updates, and for leaders that change meanwhile.
  */
 import type { SpaceId } from '../../../protocol/index.js';
 

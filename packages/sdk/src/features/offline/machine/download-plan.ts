@@ -19,7 +19,7 @@ import type { SpaceId } from '../../../protocol/index.js';
 import type { SpaceHead } from '../../../replica/disk/changes.js';
 import type { Stall } from '../../../replica/primitives/stall.js';
 
-/** Servers and tabs of version 0.5 do not tell `at`. */
+/** A record that was stored before 0.6 has no `at`. */
 type Position = Pick<SpaceHead, 'history' | 'csn'> & { readonly at?: number | undefined };
 
 /** What the disk has of a space. */

@@ -1,6 +1,6 @@
 /**
  * Keys in IndexedDB, which can store them although no program can read them. They have a database
- * of their own: the replica's store takes only text, and older builds would not know them.
+ * of their own, because the replica's store takes only text.
  */
 import type { IDBPDatabase } from 'idb';
 import { openDatabase } from '../../../drivers/storage/open-database.js';

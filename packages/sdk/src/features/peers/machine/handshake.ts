@@ -4,8 +4,8 @@
  */
 import { CommitSender } from '../../../protocol/exchange/commit-sender.js';
 import {
-  encodeMessage, profileOf, protocolVersions, signableLink, type LinkBinding, type Prove,
-  type SpaceId,
+  encodeMessage, profileOf, protocolVersions, SDK_VERSION, signableLink, type LinkBinding,
+  type Prove, type SpaceId,
 } from '../../../protocol/index.js';
 import { Guest } from '../../../replica/links/guest.js';
 import { SyncLink } from '../../../replica/links/sync-link.js';
@@ -72,7 +72,8 @@ export class Handshake {
     end.isOnTrial = isByHand && !this.#parts.isInGroup();
     this.#ends.set(link, end);
     guest.send({
-      kind: 'hello', versions: protocolVersions, app: app.name, appVersion: app.version, replica,
+      kind: 'hello', versions: protocolVersions, sdkVersion: SDK_VERSION,
+      app: app.name, appVersion: app.version, replica,
     });
     const key = this.#out.publicKeyOf(replica);
     if (key === undefined) return guest.cut('this replica has no key yet');

@@ -176,7 +176,7 @@ export class Meetings {
     const count = isAlone ? limits.peerLinksAlone : limits.peerLinksReady;
     for (let met = linked.size + this.#meetings.size + wanted.size; met < count; met++) {
       const strangers = others.filter((replica) => !isMet(replica) && !wanted.has(replica));
-      // An older server names no fingers.
+      // Only a server names fingers.
       const far = strangers.filter((replica) => fingers.includes(replica));
       const among = far.length > 0 ? far : strangers;
       const drawn = among[Math.floor(this.#config.random() * among.length)];

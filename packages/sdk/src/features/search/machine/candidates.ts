@@ -108,7 +108,7 @@ function readTerm(term: Term, { search, byRow, counters, requiredCount }: Readin
   return postings;
 }
 
-/** Counts the words of hits that come from no block, as those of an older server's index do. */
+/** Counts the words of hits that come from no block of a `WordIndex`. */
 class Counter {
   readonly #list: ListPart | undefined;
   readonly #headLength: number;

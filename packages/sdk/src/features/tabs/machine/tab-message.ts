@@ -8,7 +8,9 @@
  * the browser share, with one replica id.
  */
 import type { AppDefinition } from '../../../model/index.js';
-import type { ReplicaId, SpaceId, UpdateId, VersionVector } from '../../../protocol/index.js';
+import {
+  OxbowError, type ReplicaId, type SpaceId, type UpdateId, type VersionVector,
+} from '../../../protocol/index.js';
 import type { SpaceFacts, UnfinishedSpace } from '../../../replica/health.js';
 import type { ReplicaMachine } from '../../../replica/machine.js';
 import type { Stall } from '../../../replica/primitives/stall.js';
@@ -23,17 +25,17 @@ import type { Profile } from '../../../replica/disk/profile.js';
  */
 export interface LeaderTabStatus {
   readonly profile: Profile;
-  /** The version of the app in the leader tab. Older builds do not send this field. */
-  readonly appVersion?: number;
+  /** The version of the app in the leader tab. */
+  readonly appVersion: number;
   readonly isOnline: boolean;
   readonly links: readonly LinkHealth[];
-  /** The spaces that the other tab has open. Older builds do not send this field. */
-  readonly spaces?: readonly LeaderTabFacts[];
+  /** The spaces that the other tab has open. */
+  readonly spaces: readonly LeaderTabFacts[];
   readonly storage: StorageStatus;
-  /** How many updates of all spaces only this device has. Older builds do not send this field. */
-  readonly unsynced?: number;
-  /** Older builds lack this field. They cannot serve a space again that the tab has left. */
-  readonly closesSpaces?: true;
+  /** How many updates of all spaces only this device has. */
+  readonly unsynced: number;
+  /** Only sent, because without it a tab of 0.11 never closes a space. */
+  readonly closesSpaces: true;
   /**
    * Only in the first status on a connection, and only if updates can write to several spaces: the
    * spaces in which updates wait. The next updates of the other tab may have to follow these.
@@ -53,7 +55,7 @@ export interface LeaderTabFacts
 
 export function statusOf<A extends AppDefinition>(
   machine: ReplicaMachine<A>, storage: StorageStatus, open: readonly SpaceId[],
-): LeaderTabStatus {
+): Omit<LeaderTabStatus, 'unsynced'> {
   const { identity: { profile }, sessions, now } = machine;
   const spaces = open.map((space) => {
     const { csn = 0, behind, arriving, stalled, right, recovery } = machine.facts(space, now) ?? {};
@@ -66,13 +68,22 @@ export function statusOf<A extends AppDefinition>(
   };
 }
 
+/** Up to 0.7, a leader tab names no `appVersion`, and may lack other fields and abilities. */
+export function refusalOfLeaderTab(status: Partial<LeaderTabStatus>): OxbowError | undefined {
+  if (status.appVersion !== undefined) return undefined;
+  return new OxbowError(
+    'protocol-version',
+    'The tab that has the store runs a version of Oxbow that is too old. Reload the other tabs, and keep this one open.',
+  );
+}
+
 /**
  * True if a tab with this version of the app should replace the leader tab. Either the server
  * refuses that tab as too new, or it has caught up with this one, whose mutations and files an
  * older leader tab may not know.
  */
 export function suitsServerBetter(
-  version: number, { links, appVersion: leaders = Infinity }: LeaderTabStatus,
+  version: number, { links, appVersion: leaders }: LeaderTabStatus,
 ): boolean {
   const isRefused = links.some(({ code }) => code === 'app-newer');
   if (isRefused) return version < leaders && links.every(({ state }) => state !== 'live');
@@ -112,16 +123,13 @@ export type TabMessage =
   /** The first message about a space: the profile's id in it. */
   | {
       readonly kind: 'seat'; readonly space: SpaceId; readonly profile: ReplicaId;
-      /**
-       * True if nothing was ever committed in the space. Older builds do not send this field. The
-       * receiver then assumes that the rows it gets are complete.
-       */
-      readonly isEmpty?: boolean;
+      /** True if nothing was ever committed in the space. */
+      readonly isEmpty: boolean;
     }
   /** How far the updates of all tabs have come: on disk, or known to others. */
   | ({
       readonly kind: 'kept'; readonly space: SpaceId;
-      /** Only in the first message about the space. Older builds do not send this field. */
+      /** Only in the first message about the space. */
       readonly head?: Position;
     } & Kept)
   /** All conflicts of the space, as conflict-text.ts writes them. */

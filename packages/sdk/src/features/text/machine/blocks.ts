@@ -89,7 +89,7 @@ const put = (rows: TextRows, { drops: _, ...row }: TextRow): void =>
 /** `start` is the row that ends with `op.after`. */
 export function place(rows: TextRows, start: TextRow, op: Insert): Placed {
   const { add, after, before, line } = op;
-  // A client of 0.4 does not name the block of its words.
+  // An edit that was made before 0.5 does not name the block of its words.
   const block = op.block ?? (start.remains?.isReplaced && !isMarker(add) ? after : null);
   let left = isMarker(add) ? start : markerOf(rows, start, before);
   if (block !== null && shownIn(left) === 0) {
@@ -239,7 +239,7 @@ export function dropBlock(rows: TextRows, row: TextRow, op: Drop): void {
   const line = instead && row.remains?.isReplaced && takeOpeningBack(rows, row, row.remains.marker);
   const now = line ?? row.parts[0];
   if (!isMarker(now)) return;
-  // A client of 0.4 or 0.5 has turned the same empty line into a block of its own.
+  // An edit that was made before 0.6 has turned the same empty line into a block of its own.
   if (isMarker(was) && isRemade(was, now)) return;
   let nextId: CharId | undefined;
   let [hasWords, isOwn] = [false, true];
@@ -450,8 +450,9 @@ export function replaceAtom(rows: TextRows, row: TextRow, op: Replace): void {
 }
 
 /**
- * The author has changed an empty line that others have replaced. A client of 0.4 or 0.5 adds an
- * image that way, so the line comes back for it. A change of the cell around it goes to the heir.
+ * The author has changed an empty line that others have replaced. An edit that was made before 0.6
+ * adds an image that way, so the line comes back for it. A change of the cell around it goes to
+ * the heir.
  */
 function changeReplaced(rows: TextRows, row: TextRow, remains: Remains, op: Replace): void {
   const { set, was = remains.marker } = op;

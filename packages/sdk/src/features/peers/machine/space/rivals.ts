@@ -27,8 +27,8 @@ export interface RivalPair {
 /** An update with these arguments runs like a call of a mutation that the app does not know. */
 const HIDDEN = { kind: 'unknown' } as const;
 
-const areDifferent = (a: Digest, b: Digest): boolean =>
-  (a.hash === undefined || b.hash === undefined ? a.sum !== b.sum : a.hash !== b.hash);
+/** Without both hashes nothing proves that the updates are equal, so the halves are compared. */
+const areDifferent = (a: Digest, b: Digest): boolean => a.hash === undefined || a.hash !== b.hash;
 
 export class Rivals {
   readonly #open: OpenSpace;
@@ -145,7 +145,7 @@ export class Rivals {
   }
 
   /** The digest of that part of the range that is here, and not hidden yet. */
-  #within({ replica, from, to }: Omit<Digest, 'sum'>): Digest | undefined {
+  #within({ replica, from, to }: Digest): Digest | undefined {
     const { replica: space } = this.#open;
     const first = Math.max(from, space.settledSeq(replica) + 1);
     const hiddenFrom = this.#pairs.get(replica)?.id.seq ?? Infinity;
