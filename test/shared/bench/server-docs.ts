@@ -112,7 +112,6 @@ export const TABLES = {
   costs: [[
     ['processor time of the main thread', 'Oxbow'],
     ['a check that scans 5,000 nested rows, ms', 'oxbow.scan_ms'],
-    ['the same with `pureReads`, ms', 'oxbow.pure_scan_ms'],
     ['editing all rows of a grid with 200 rows, ms', 'oxbow.grid_200_ms'],
     ['the same with 2,000 rows, ms', 'oxbow.grid_2000_ms'],
     ['a write under a live list, µs', 'oxbow.write_us'],

@@ -276,7 +276,7 @@ export class Across<A extends AppDefinition> {
         // reason: no space has rows yet, so each of them looks like all together.
         return fn(Object.assign(tx, { in: () => tx }) as AcrossTx<A>);
       });
-    if (isShared && runner.dev && run.ok) freezeResult(run.result);
+    if (isShared && run.ok) freezeResult(run.result);
     return run;
   }
 }

@@ -36,11 +36,21 @@ async function openTeam(storage = memory(), server = new TestServer(app)) {
 
 const rowsIn = (team: Team): Event[] => team.query((tx) => tx.event.all());
 
+test.each<[string, (team: Team) => unknown]>([
+  ['a row of a query', (team) => rowsIn(team)[0]],
+  ['the result of a live query', (team) => team.live((tx) => ({ ...tx.event.get('e') })).get()],
+  ['a watched row', (team) => Object(watch(team, 'event').take()).rows[0]],
+])('a page in production fails if it changes %s', async (_, valueOf) => {
+  const { team } = await openTeam();
+  team.mutate.save(dinner());
+  expect(() => spoil(valueOf(team))).toThrow(TypeError);
+  await team.mutate.copy('f').until('committed');
+  expect(() => spoil(valueOf(team))).toThrow(TypeError);
+  expect(rowsIn(team)[0]).toEqual(dinner());
+});
+
 describe('a page in production changes', () => {
   test.each<[string, (team: Team, receipt: Receipt) => unknown]>([
-    ['the result of a query', (team) => rowsIn(team)[0]],
-    ['the result of a live query', (team) => team.live((tx) => tx.event.get('e')).get()],
-    ['a watched row', (team) => Object(watch(team, 'event').take()).rows[0]],
     ['the arguments of a receipt', (_, receipt) => receipt.args],
     ['the arguments of a pending update', (team) => team.pending()[0]?.args],
     ['the row of a pending update', (team) => team.pending()[0]?.effects[0]?.row],
@@ -58,19 +68,6 @@ describe('a page in production changes', () => {
       const { team: later } = await openTeam(disk, server);
       await expect.poll(() => rowsIn(later)).toEqual([dinner(), { ...dinner(), id: 'f' }]);
     }
-  });
-
-  test('a committed row, which is stored unchanged with its next neighbour', async () => {
-    const storage = memory();
-    const { replica, team } = await openTeam(storage);
-    await team.mutate.save(dinner()).until('committed');
-    spoil(rowsIn(team)[0]);
-    await team.mutate.save({ ...dinner(), id: 'f' }).until('committed');
-    await replica.close();
-
-    const offline = await openReplica({ app, dev: false, storage });
-    onTestFinished(() => offline.close());
-    expect(rowsIn(await offline.open('team'))[0]).toEqual(dinner());
   });
 
   test('the arguments of a conflict, and a plain retry still repeats the original call', async () => {

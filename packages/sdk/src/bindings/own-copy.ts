@@ -4,6 +4,7 @@
  * Frozen rows would not do, because Svelte's `$state` cannot make a draft of a frozen object.
  */
 import { sameResult } from '../model/index.js';
+import { unlockedPrototypeOf } from '../model/values/freeze.js';
 
 /**
  * Returns a function that copies one result after the other. A row keeps its copy until either of
@@ -34,7 +35,7 @@ export function newCopier(): <T>(result: T) => T {
 
 /** Returns undefined for an instance of a class that rows cannot contain. */
 function emptyLike(value: object): object | undefined {
-  switch (Object.getPrototypeOf(value)) {
+  switch (unlockedPrototypeOf(value)) {
     case Object.prototype: return {};
     case null: return Object.create(null);
     case Array.prototype: return [];

@@ -48,7 +48,7 @@ import type { StoredRecords } from './disk/store-keys.js';
 
 export interface MachineConfig<A extends AppDefinition = AppDefinition> {
   readonly app: A;
-  /** For development: freeze rows, so that a change in place fails. */
+  /** For development: check and report more. */
   readonly dev: boolean;
   /** The seed of the random part of the pauses between attempts to connect. */
   readonly seed: number;

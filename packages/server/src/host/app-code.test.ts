@@ -181,17 +181,6 @@ test('in production, a mutation that throws is logged once and counted by its co
   expect(metrics).toContain('oxbow_app_version 1\n');
 });
 
-test('in development, a mutation is not rejected for the time that the checks of development take', async () => {
-  const { serve, events } = site();
-  // The checks freeze the arguments. Here they take for ever.
-  const after = (_tx: unknown, args: object): void => { if (Object.isFrozen(args)) spin(); };
-  const mutations = { spin: mutation({ args: unchecked<object>(), apply: () => undefined, server: { after } }) };
-  const { replica } = await serve(appOf(1, { mutations }), true);
-  isEndless = true;
-  expect(await (await replica.open('open/a')).mutate.spin({} as never).until('committed')).toEqual({ kind: 'applied' });
-  expect(events('app-code-stopped')).toEqual([]);
-});
-
 test('in production, a rejection that is not returned fails the update, and is logged once', async () => {
   const { serve, events } = site();
   const { mutate } = await (await serve(appOf(1))).replica.open('open/a');

@@ -89,8 +89,8 @@ export interface ServerOptions {
    */
   readonly origins?: readonly string[];
   /**
-   * Turns on slow development checks, which freeze rows and log mutations that throw or are not
-   * deterministic. Default: true unless NODE_ENV is `production`.
+   * Turns on development mode (docs/reference/development.md). Default: true unless NODE_ENV is
+   * `production`.
    */
   readonly dev?: boolean;
   /**

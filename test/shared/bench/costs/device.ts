@@ -35,8 +35,8 @@ const tables = {
   body: textTable(),
 };
 
-const appWith = (pureReads: boolean) => defineApp({
-  name: 'costs', version: 1, pureReads, tables,
+const app = defineApp({
+  name: 'costs', version: 1, tables,
   mutations: {
     put: mutation({ args: unchecked<Event>(), apply: (tx, event) => tx.event.put(event) }),
     retitle: mutation({
@@ -54,7 +54,7 @@ const appWith = (pureReads: boolean) => defineApp({
   },
 });
 
-type Team = Space<ReturnType<typeof appWith>>;
+type Team = Space<typeof app>;
 
 function mainMs(): number {
   // The kernel updates a thread's time when the clock of its process is read.
@@ -75,11 +75,11 @@ const untilReceivedIsSaved = (): Promise<void> => sleep(3 * limits.receivedSaveM
 
 /** Runs `work` on a new device. It is offline, unless it has `events` to load first. */
 async function inSpace(
-  work: (space: Team, origin: Origin) => Promise<number>, { pureReads = false, events = 0 } = {},
+  work: (space: Team, origin: Origin) => Promise<number>, { events = 0 } = {},
 ): Promise<number> {
   const origin = new Origin('team');
   const replica = await openReplica({
-    app: appWith(pureReads), storage: memory(), dev: false, offline: true, sync: [origin.transport],
+    app, storage: memory(), dev: false, offline: true, sync: [origin.transport],
   });
   const space = await replica.open('team');
   if (events > 0) {
@@ -176,7 +176,6 @@ console.log(JSON.stringify({
   // A run has only one rebase, so the engine needs more runs to compile it.
   rebase_ms: await medianOf(() => inSpace(rebase, { events: EVENTS }), 2 * RUNS),
   scan_ms: await inSpace(scan),
-  pure_scan_ms: await inSpace(scan, { pureReads: true }),
   grid_200_ms: await medianOf(() => inSpace((space) => finishGrid(space, 200))),
   // Once is enough, because the engine is warm, and a quadratic SDK takes seconds.
   grid_2000_ms: await inSpace((space) => finishGrid(space, 2_000)),

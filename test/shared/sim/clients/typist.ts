@@ -51,7 +51,7 @@ export class Typist {
     this.#random = random;
     this.#slips = random.fork('slips');
     const watch = (table: string, view: View, startsWith?: string): ChangedRows => new ChangedRows({
-      lives: space.replica.lives, readers: () => new Map([[space.name, space.replica.rows(view)]]), table, view, startsWith, dev: true,
+      lives: space.replica.lives, readers: () => new Map([[space.name, space.replica.rows(view)]]), table, view, startsWith,
     });
     this.#copies = WATCHED.map(({ table, view }) =>
       new WatchedCopy(`${client} (${table}, ${view})`, watch(table, view) as unknown as Watch<{ id: string }, string>));

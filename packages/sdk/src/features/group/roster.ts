@@ -118,7 +118,7 @@ const rosterApp = defineApp({
 export function withRoster<A extends AppDefinition>(app: A): A {
   const shapes = new Map([...app.shapes, ...rosterApp.shapes]);
   const definitions = new Map([...app.definitions, ...rosterApp.definitions]);
-  const Tx = txClass(shapes.values(), app.pureReads);
+  const Tx = txClass(shapes.values());
   return { ...app, shapes, definitions, Tx, backendsSpace: GROUP_SPACE };
 }
 

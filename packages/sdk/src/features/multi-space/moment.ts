@@ -133,7 +133,7 @@ export function queryRows<A extends AppDefinition, R>(
   const { runner } = replicaOf(first).insides.state;
   // reason: the app's class has a getter for each table that A names (model/rows/tx.ts).
   const untyped = fn as unknown as (tx: SpacesTx) => R;
-  return alone(replicaOf(first), () => queryAcross(runner.app, rows, untyped, runner.dev));
+  return alone(replicaOf(first), () => queryAcross(runner.app, rows, untyped));
 }
 
 /**

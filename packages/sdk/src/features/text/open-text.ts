@@ -72,7 +72,7 @@ export function openText<A extends AppDefinition>(
   // The editor reads the rows itself, and needs only the keys of those that have changed.
   const changed = new ChangedRows({
     lives: parts.replica.lives, readers: () => new Map(), table, startsWith: prefix,
-    view: 'tentative', dev: false,
+    view: 'tentative',
   });
   const first = initial
     && space.live((tx) => (Object(tx)[table].has(prefix) ? undefined : initial(tx, id)));

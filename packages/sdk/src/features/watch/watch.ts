@@ -60,22 +60,22 @@ export function watch<A extends AppDefinition>(
   return new ChangedRows({ ...source, table, view, startsWith });
 }
 
-type Source = Pick<WatchedRows, 'lives' | 'readers' | 'dev'> & { readonly app: AppDefinition };
+type Source = Pick<WatchedRows, 'lives' | 'readers'> & { readonly app: AppDefinition };
 
 function ofOne<A extends AppDefinition>(space: Space<A>, view: View): Source {
   const { parts } = space[INSIDES];
   return {
-    app: parts.app, lives: parts.replica.lives, dev: parts.page.present.machine.dev,
+    app: parts.app, lives: parts.replica.lives,
     readers: () => new Map([[space.id, parts.replica.rows(view)]]),
   };
 }
 
 function ofMany<A extends AppDefinition>(across: Across<A>, view: View): Source {
-  const { lives, runner: { app, dev } } = across[INSIDES].parts;
+  const { lives, runner: { app } } = across[INSIDES].parts;
   const readers = (): ReadonlyMap<string, Reader> => {
     const { spaces, error } = across[INSIDES];
     if (error !== undefined) throw error;
     return spaces?.rows(view) ?? new Map<string, Reader>();
   };
-  return { app, lives, dev, readers };
+  return { app, lives, readers };
 }

@@ -79,12 +79,10 @@ describe('a query', () => {
     expect(reads.keys.get('things')).toEqual(new Set(['a']));
   });
 
-  it('returns the same copy of a row each time', () => {
+  it('returns the stored row itself each time', () => {
     const read = () => runQuery(app, tables, (tx) => tx.things.get('a')).result;
     const stored = tables.row('things', 'a');
-    expect(read()).toBe(read());
-    expect(read()).toEqual(stored);
-    expect(read()).not.toBe(stored);
+    expect(read()).toBe(stored);
   });
 
   it('cannot write, and has no tx.now or tx.user', () => {

@@ -82,12 +82,6 @@ export function defineApp<
    * app without them then refuses to start.
    */
   readonly needsServerRules?: boolean;
-  /**
-   * Gives your checks, queries, reports and pages frozen rows instead of copies in production, as
-   * development mode does. The first scan of a table pays for the freezing, and later ones are
-   * several times faster. See docs/reference/development.md.
-   */
-  readonly pureReads?: boolean | undefined;
   /** The schema of the value that each tab shares with the others in `space.presence`. */
   readonly presence?: P;
   /** Reports that aggregate many spaces. Run them with `runReport` or `liveReport`. */
@@ -103,7 +97,7 @@ export function defineApp<
   must(typeof options === 'object' && options !== null, explain('defineApp takes an object'));
   mustKnowOptions<typeof options | AppDefinition | { schemas?: M }>('defineApp', options, {
     name: true, version: true, minVersion: true, tables: true, constraints: true, mutations: true,
-    needsServerRules: true, pureReads: true, presence: true, reports: true, queries: true,
+    needsServerRules: true, presence: true, reports: true, queries: true,
     files: { bytesMax: true, chunkBytes: 'internal' },
     access: { from: true, right: true, keepOwnUpdatesDays: true },
     // These come with an app that is spread into another one.
@@ -114,7 +108,6 @@ export function defineApp<
   mustBeName(name, explain('the app'));
   mustBeVersion(version, explain('the app'));
   const { files, minVersion } = options;
-  const pureReads = options.pureReads === true;
   const isInRange = minVersion === undefined
     || (Number.isInteger(minVersion) && minVersion >= 1 && minVersion <= version);
   must(isInRange, explain("minVersion must be a whole number from 1 to the app's version"));
@@ -153,8 +146,8 @@ export function defineApp<
   const constraintsByTable = constraintsOf(checked, constraints, shapes, definitions);
   return Object.freeze({
     access, presence, reports, queries, constraints, constraintsByTable,
-    name, version, minVersion, tables, shapes, definitions, Tx: txClass(shapes.values(), pureReads),
-    files, pureReads, sdkVersion: SDK_VERSION,
+    name, version, minVersion, tables, shapes, definitions, Tx: txClass(shapes.values()),
+    files, sdkVersion: SDK_VERSION,
     needsServerRules: constraintsByTable
       ? options.needsServerRules || NEEDS_CONSTRAINTS : options.needsServerRules,
     // reason: `schemas` was filled above with the schema of each mutation, and these are the types

@@ -216,8 +216,6 @@ export interface AppDefinition extends Shapes {
   readonly sdkVersion: string;
   /** Undefined: the server takes no files. */
   readonly files?: FileOptions | undefined;
-  /** True if code that only reads gets frozen rows instead of copies. */
-  readonly pureReads?: boolean | undefined;
   /**
    * True until `withServerRules` has added the rules that the app has declared. An app with
    * constraints has another truthy value otherwise, so that older servers refuse it.

@@ -13,7 +13,7 @@ import { Transaction } from './transaction.js';
 /** Returns what `put` writes to an empty table. Errors: those of `put`. */
 export function putAlone(shape: TableShape, input: Row): Effect & { readonly row: Row } {
   const empty = new Tables({ shapes: new Map([[shape.name, shape]]) });
-  const transaction = new Transaction(empty, undefined, false);
+  const transaction = new Transaction(empty, undefined);
   transaction.enter('writing');
   new TableAccess(transaction, shape).put(input);
   const [effect] = transaction.effects();

@@ -15,7 +15,7 @@ function tableWith(schema: AnySchema, stored: Row) {
   const shape: TableShape = { name: 'job', key: 'id', indexes: [], schema, steps: new Map() };
   const tables = new Tables({ shapes: new Map([['job', shape]]) });
   tables.apply([{ table: 'job', key: keyText('a'), row: { id: 'a', ...stored } }]);
-  const transaction = new Transaction(tables, undefined, true);
+  const transaction = new Transaction(tables, undefined);
   transaction.enter('writing');
   return { job: new TableAccess(transaction, shape), transaction };
 }

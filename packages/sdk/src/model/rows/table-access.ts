@@ -3,7 +3,7 @@ import { OxbowError } from '../../protocol/index.js';
 import { explain } from '../../protocol/data/explain.js';
 import type { KeyText, Row, Value } from '../../protocol/index.js';
 import { copiedUnits, copyValue } from '../values/copy.js';
-import { freezeValue } from '../values/freeze.js';
+import { freezeRow } from '../values/freeze.js';
 import { keyText } from '../values/key.js';
 import { KeyInUse } from '../values/rejection.js';
 import { mustBeSettled, mustDropNothing } from './faithful-write.js';
@@ -64,7 +64,7 @@ export class TableAccess {
     }
     this.#part.mustBeMigrated(text, old);
     const patch = changesIn(given, name);
-    const row: Fields = { ...this.#part.transaction.forApp(old), ...patch };
+    const row: Fields = { ...freezeRow(old), ...patch };
     for (const named in patch) if (row[named] === undefined) Reflect.deleteProperty(row, named);
     if (keyText(row[field]) !== text) {
       throw new OxbowError('bad-row', explain(() => `Cannot write to '${name}': an update cannot change its '${field}'.`));
@@ -105,12 +105,11 @@ export class TableAccess {
 
   #store(input: object, edit?: Edit, mustBeNew?: boolean): void {
     const { shape, transaction } = this.#part;
-    const row = asRow(copyValue(this.#valid(input, edit), transaction.dev), shape.name);
+    const row = asRow(copyValue(this.#valid(input, edit), transaction.call?.dev), shape.name);
     const units = copiedUnits();
     const key = keyOfRow(shape, row);
     if (mustBeNew && this.#part.row(key)) throw new KeyInUse(shape.name);
     checkIndexed(shape, row, () => this.#part.row(key));
-    if (transaction.dev) freezeValue(row);
     this.#part.write(key, row, units);
   }
 

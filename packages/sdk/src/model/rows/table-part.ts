@@ -8,6 +8,7 @@ import { OrderedMap } from './ordered-map.js';
 import { TableData } from './table-data.js';
 import type { TableShape } from './table-shape.js';
 import type { Transaction, Write } from './transaction.js';
+import { freezeRow } from '../values/freeze.js';
 
 /** The rows that the transaction itself has written to the table, sorted for scans. */
 export interface Ordered {
@@ -50,7 +51,7 @@ export class TablePart {
     const { shape, transaction } = this;
     this.mustBeMigrated(key, row);
     if (shape.schema && transaction.isWriting) transaction.rowsSeenIn(shape).rows.push(row);
-    return transaction.forApp(row);
+    return freezeRow(row);
   }
 
   /** An update may delete or replace a row whose step has failed, but never use its values. */

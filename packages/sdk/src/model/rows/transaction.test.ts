@@ -179,7 +179,7 @@ describe('writes', () => {
   });
 
   it('are refused while the transaction may only read', () => {
-    const transaction = new Transaction(tablesOf([]), CALL, false);
+    const transaction = new Transaction(tablesOf([]), CALL);
     // reason: the class of the app has a getter for each of its tables.
     const tx = new app.Tx(transaction) as unknown as AppTx;
     for (const write of [() => tx.item.put({ id: 1 }), () => tx.item.update(1, {}), () => tx.item.delete(1)]) {
@@ -188,7 +188,7 @@ describe('writes', () => {
   });
 
   it('are frozen in development', () => {
-    const { tx } = begin(tablesOf([]), true);
+    const { tx } = begin(tablesOf([]));
     tx.item.put({ id: 1 });
     expect(Object.isFrozen(tx.item.get(1))).toBe(true);
   });
@@ -196,7 +196,7 @@ describe('writes', () => {
   it('leave the older rows unfrozen until somebody reads them, in development', () => {
     const tables = tablesOf([{ id: 1 }, { id: 2 }, { id: 3 }]);
     const isFrozen = (id: number): boolean => Object.isFrozen(tables.row('item', keyText(id)));
-    const { tx } = begin(tables, true);
+    const { tx } = begin(tables);
     tx.item.get(1);
     tx.item.scan().from([2]).first();
     expect([1, 2, 3].map(isFrozen)).toEqual([true, true, false]);
@@ -257,7 +257,7 @@ describe('after the end of a transaction', () => {
 describe('random numbers and ids', () => {
   const draw = (seq: number, at = 1000): unknown => {
     const call = { update: { id: { replica: REPLICA, seq }, at }, user: 'ann' };
-    const transaction = new Transaction(tablesOf([]), call, false);
+    const transaction = new Transaction(tablesOf([]), call);
     const tx = new app.Tx(transaction);
     return [tx.id(), tx.random(), tx.id(), tx.now, tx.user];
   };
@@ -269,7 +269,7 @@ describe('random numbers and ids', () => {
   });
 
   it('start again in each phase, so that those drawn by a check do not matter', () => {
-    const transaction = new Transaction(tablesOf([]), CALL, false);
+    const transaction = new Transaction(tablesOf([]), CALL);
     const tx = new app.Tx(transaction);
     transaction.enter('reading');
     const first = [tx.id(), tx.id()];
@@ -283,7 +283,7 @@ describe('random numbers and ids', () => {
     let sum = 0;
     for (let seq = 1; seq <= 2000; seq++) {
       const call = { update: { id: { replica: REPLICA, seq }, at: 1000 }, user: 'ann' };
-      const transaction = new Transaction(tablesOf([]), call, false);
+      const transaction = new Transaction(tablesOf([]), call);
       const tx = new app.Tx(transaction);
       const id = tx.id();
       expect(id).toMatch(/^[0-9a-f]{8}-[0-9a-f]{4}-8[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/);

@@ -11,9 +11,7 @@ import { withCure } from '../../protocol/data/with-cure.js';
 import { explain } from '../../protocol/data/explain.js';
 import type { Effect, KeyText, Row, Update } from '../../protocol/index.js';
 import { Chance } from './chance.js';
-import { freezeRow } from '../values/freeze.js';
 import * as modelLimits from '../values/limits.js';
-import { sharedCopy, workingCopy } from '../values/working-copy.js';
 import type { RangeRead, Reader, ReadSet } from './reader.js';
 import { SeenRows } from './seen-rows.js';
 import type { TableShape } from './table-shape.js';
@@ -23,6 +21,7 @@ export interface Call {
   readonly update: Pick<Update, 'id' | 'at' | 'formerly'> & Partial<Pick<Update, 'name' | 'context'>>;
   readonly user: string | null;
   readonly isBehind?: boolean | undefined;
+  readonly dev?: boolean | undefined;
   /**
    * Only in `transact` and in calls with an idempotency key. Returns a name for the next job of
    * this kind. Other work never gets that name, and the same work gets it again at each run.
@@ -67,7 +66,6 @@ export class Transaction {
   readonly reader: Reader;
   /** The update that is being executed. Undefined in a query. */
   readonly call: Call | undefined;
-  readonly dev: boolean;
   /**
    * The transaction of the space in which the mutation was called. It counts the steps and writes
    * in all spaces. The transaction of that space refers to itself here.
@@ -80,11 +78,6 @@ export class Transaction {
   others: Others | undefined;
   /** False in a query, which shows a row whose step has failed as it is. */
   needsMigratedRows: boolean;
-  /** True if this run gets copies of its own in production. The queries of a page share theirs. */
-  givesCopies: boolean;
-  /** True if only code that writes gets copies. The app's `tx` sets it (`pureReads`). */
-  hasPureReads: boolean | undefined;
-  #copies: Map<Row, Row> | undefined;
   #seen: Map<TableShape, SeenRows> | undefined;
   #phase: Phase = 'reading';
   // How many steps were taken, at most `stepsMax` + 1.
@@ -100,12 +93,10 @@ export class Transaction {
   #scans: RangeSource[] | undefined;
   #chance: Chance | undefined;
 
-  constructor(reader: Reader, call: Call | undefined, dev: boolean, home?: Transaction) {
+  constructor(reader: Reader, call: Call | undefined, home?: Transaction) {
     this.reader = reader;
     this.call = call;
-    this.dev = dev;
     this.#home = home ?? this;
-    this.givesCopies = home?.givesCopies ?? call !== undefined;
     this.needsMigratedRows = home?.needsMigratedRows ?? call !== undefined;
   }
 
@@ -116,23 +107,6 @@ export class Transaction {
   enter(phase: Phase): void {
     this.#phase = phase;
     this.#chance = undefined;
-  }
-
-  /**
-   * The row as the app gets it: either frozen or a copy. It is the same object each time, so the
-   * app can compare rows.
-   */
-  forApp(row: Row): Row {
-    if (this.dev || (this.hasPureReads && !this.isWriting)) return freezeRow(row);
-    if (!this.givesCopies) return sharedCopy(row);
-    const copy = this.#copies?.get(row) ?? workingCopy(row, true);
-    (this.#copies ??= new Map()).set(row, copy);
-    return copy;
-  }
-
-  /** From now on, the app gets new copies, without the changes that it has made in place. */
-  forgetCopies(): void {
-    this.#copies = undefined;
   }
 
   /** The rows of this table that a `put` may move or copy. */
@@ -273,7 +247,6 @@ export class Transaction {
     this.#writes = undefined;
     this.#seen = undefined;
     this.#units = 0;
-    this.forgetCopies();
   }
 
   effects(): readonly Effect[] {

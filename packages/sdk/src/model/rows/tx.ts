@@ -80,12 +80,11 @@ export type TxClass = new (transaction: Transaction, home?: TxCore) => TxCore;
 /** Names that tables cannot have. */
 export const RESERVED: ReadonlySet<string> = new Set(['now', 'user', 'id', 'random', 'in']);
 
-export function txClass(shapes: Iterable<TableShape>, pureReads: boolean | undefined): TxClass {
+export function txClass(shapes: Iterable<TableShape>): TxClass {
   let slot = 0;
   class AppTx extends TxCore {
     constructor(transaction: Transaction, home?: TxCore) {
       super(transaction, slot, home);
-      transaction.hasPureReads = pureReads;
     }
   }
   for (const shape of shapes) {

@@ -71,7 +71,7 @@ function written(drawn: Case): Row | string {
   const tables = new Tables({ shapes: new Map([['job', shape]]) });
   const failed = { rows: hasFailed ? [['job', keyText('a'), 1, hashOfRow(stored)]] : [] };
   tables.apply([{ table: 'job', key: keyText('a'), row: stored }, { table: MIGRATION_TABLE, key: FAILED_KEY, row: failed }]);
-  const transaction = new Transaction(tables, { user: 'ann' } as Call, true);
+  const transaction = new Transaction(tables, { user: 'ann' } as Call);
   transaction.enter('writing');
   const job = new TableAccess(transaction, shape);
   try {

@@ -255,16 +255,6 @@ describe('a function in constraints', () => {
     expect(outcomeWith((_tx, { before }) => !before?.isPaid)).toMatchObject({ code: 'row-not-migrated' });
     expect(outcomeWith((_tx, { after }) => after === undefined)).toEqual(APPLIED);
   });
-
-  test('sees the true old row after the mutation has changed its copy in place', () => {
-    const { outcome } = run((tx) => {
-      tx.booking.put(Object.assign(tx.booking.get('paid') ?? blue('none', 1), { isPaid: false }));
-    }, {
-      rows: { ...ROWS, booking: [blue('paid', 9, { isPaid: true })] },
-      constraints: { booking: (_tx, { before }) => !before?.isPaid || reject('paid') },
-    });
-    expect(outcome).toMatchObject({ code: 'paid' });
-  });
 });
 
 describe('insert', () => {
@@ -323,18 +313,6 @@ describe('a broken constraint', () => {
     expect(execution.effects).toEqual(direct.effects);
     expect(execution.units).toBe(direct.units);
     expect(execution.reads.ranges.filter(({ index }) => index === 'bySlot')).toHaveLength(3);
-  });
-
-  test('leaves the next attempt no row that was changed in place', () => {
-    const execution = run({
-      apply(tx: Tx<typeof tables>, { hour = 10 }) {
-        const booking = tx.booking.get('nine');
-        Object.assign(booking ?? {}, { note: `${booking?.note ?? ''}x` });
-        tx.booking.insert({ ...booking, id: hour === 10 ? 'ten' : 'new', hour });
-      },
-      alternatives: () => [{ hour: 11 }],
-    });
-    expect(written(execution)).toEqual([blue('new', 11, { note: 'x' })]);
   });
 
   test('gives its rejection to merge', () => {

@@ -13,6 +13,7 @@ import type { TableAccess } from '../rows/table-access.js';
 import { TablePart } from '../rows/table-part.js';
 import type { Transaction } from '../rows/transaction.js';
 import type { TxCore } from '../rows/tx.js';
+import { freezeRow } from '../values/freeze.js';
 import { fieldText } from '../values/key.js';
 import * as modelLimits from '../values/limits.js';
 import type { BrokenConstraint, NamedSpaces } from './execution.js';
@@ -45,8 +46,6 @@ export function brokenConstraint(
     if (transaction.effects().length === 0) continue;
     places.push({ transaction, tx: homeTx.in(space), context: { ...context, space } });
   }
-  // The mutation may have changed its copy of a row in place, and `before` must not show that.
-  for (const { transaction } of places) transaction.forgetCopies();
   home.enter('reading');
   // A constraint sees one space, so it has no `tx.in`.
   home.others = undefined;
@@ -122,7 +121,7 @@ function functionsRefusal(
       const old = found.row(key);
       return old && found.handOut(key, old);
     },
-    after: row ? transaction.forApp(row) : undefined,
+    after: row ? freezeRow(row) : undefined,
   };
   forgetRejection();
   try {

@@ -25,7 +25,6 @@ import type { Reader } from '../rows/reader.js';
 import { Rejection } from '../define/rejection.js';
 import type { KeyInUse } from '../values/rejection.js';
 import { isPromise, mustBeDone } from '../values/synchronous.js';
-import { workingCopy } from '../values/working-copy.js';
 import { NO_EFFECTS, NO_READS, Transaction } from '../rows/transaction.js';
 import type { TxCore } from '../rows/tx.js';
 import {
@@ -93,8 +92,8 @@ function executeParsed(
   invocation: Invocation,
   { definition, args }: { readonly definition: MutationDefinition; readonly args: Value },
 ): Execution {
-  const { side, dev, space = '', onThrown } = invocation;
-  const transaction = new Transaction(reader, invocation, dev);
+  const { side, space = '', onThrown } = invocation;
+  const transaction = new Transaction(reader, invocation);
   const rules = side === 'server' ? definition.server : undefined;
   // Only these rules get the claims and the server's time. If the other functions used them, a
   // client could not predict their result.
@@ -125,7 +124,7 @@ function outcomeOf(run: Run, args: Value): Outcome {
   try {
     try {
       // All executions of the update share its arguments, so none of them may change those.
-      return decide(run, run.transaction.dev ? freezeValue(args) : workingCopy(args));
+      return decide(run, freezeValue(args));
     } catch (thrown) {
       return rejectedBy(mustBeRejection(thrown));
     }

@@ -76,7 +76,7 @@ export interface Invocation {
   readonly side: 'client' | 'server';
   /** What the rules under `server` get. Default: no claims, and the author's time. */
   readonly serverContext?: ServerContext | undefined;
-  /** True in development. Then rows are frozen. */
+  /** True in development, where a row with a symbol as a property name is refused. */
   readonly dev: boolean;
   /**
    * The result of `parseArgs`, computed once for each update. Without it, every execution parses

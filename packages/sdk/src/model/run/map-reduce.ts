@@ -22,7 +22,6 @@ export interface MapCall {
   /** As the caller gave them. */
   readonly args: Value;
   readonly space: string;
-  readonly dev: boolean;
 }
 
 /** Returns the arguments that `map` gets. Errors: `args-invalid`, `schema-async`. */
@@ -54,7 +53,7 @@ export function mapSpace(
   app: AppDefinition, rows: Reader, call: MapCall,
 ): EncodedValue | undefined {
   if (!hasRows(app, rows)) return undefined;
-  const { report, space, dev } = call;
+  const { report, space } = call;
   const definition = reportOf(app, report);
   const values = new Map<string, Value>();
   const emit = (key: string, value: Value): void => {
@@ -63,8 +62,7 @@ export function mapSpace(
     combine(values, definition, key, typeof value === 'object' ? copyValue(value) : value);
     if (values.size > TASK_KEYS_MAX) throw tooLarge(call, TOO_MANY);
   };
-  const transaction = new Transaction(rows, undefined, dev);
-  transaction.givesCopies = true;
+  const transaction = new Transaction(rows, undefined);
   try {
     const args = reportArgs(definition, report, call.args);
     const returned = definition.map(new app.Tx(transaction), args, emit, { space });

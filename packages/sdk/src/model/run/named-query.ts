@@ -20,7 +20,6 @@ export interface QueryCall extends QueryContext {
 }
 
 export interface ServerQueryCall extends QueryCall {
-  readonly dev: boolean;
   /** Set if the user may not read the space, so that `server.authorize` must agree. */
   readonly outsider?: Pick<QueryServerContext, 'claims'> | undefined;
 }
@@ -57,8 +56,7 @@ export function queryOnDevice(app: AppDefinition, tx: TxCore, call: QueryCall): 
 export function answerQuery(
   app: AppDefinition, rows: Reader, call: ServerQueryCall,
 ): Observed<EncodedValue> {
-  const transaction = new Transaction(rows, undefined, call.dev);
-  transaction.givesCopies = true;
+  const transaction = new Transaction(rows, undefined);
   try {
     const tx = new app.Tx(transaction);
     const args = queryArgs(app, call.name, call.args);

@@ -19,10 +19,10 @@ export interface SpacesTx<Tx = TxCore> {
 
 /** Runs `fn` over the rows of several spaces. Errors: those of `runQuery`, `space-not-named`. */
 export function queryAcross<R>(
-  app: AppDefinition, rows: ReadonlyMap<string, Reader>, fn: (tx: SpacesTx) => R, dev = false,
+  app: AppDefinition, rows: ReadonlyMap<string, Reader>, fn: (tx: SpacesTx) => R,
 ): R {
   const transactions = new Map(Array.from(rows, ([space, reader]) =>
-    [space, new Transaction(reader, undefined, dev)]));
+    [space, new Transaction(reader, undefined)]));
   try {
     return fn({
       in: (space) => {

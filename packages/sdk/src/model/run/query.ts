@@ -41,23 +41,9 @@ export type Observed<R> =
  * read before. When these rows change, it is worth running `fn` again.
  */
 export function observe<R>(
-  app: AppDefinition, reader: Reader, fn: (tx: TxCore) => R, dev = false,
+  app: AppDefinition, reader: Reader, fn: (tx: TxCore) => R,
 ): Observed<R> {
-  return observeIn(new Transaction(reader, undefined, dev), app, fn);
-}
-
-/** Like `observe`, but in production `fn` gets copies of its own, which no other run sees. */
-export function observeCopies<R>(
-  app: AppDefinition, reader: Reader, fn: (tx: TxCore) => R, dev: boolean,
-): Observed<R> {
-  const transaction = new Transaction(reader, undefined, dev);
-  transaction.givesCopies = true;
-  return observeIn(transaction, app, fn);
-}
-
-function observeIn<R>(
-  transaction: Transaction, app: AppDefinition, fn: (tx: TxCore) => R,
-): Observed<R> {
+  const transaction = new Transaction(reader, undefined);
   try {
     return { ok: true, result: fn(new app.Tx(transaction)), reads: transaction.reads() };
   } catch (error) {

@@ -42,7 +42,7 @@ describe.each(MODES)('in %s', (_mode, dev) => {
       name: 'test', version: 1, tables, mutations: {},
       queries: { all: query({ run: (tx) => tx.item.all(), server: { authorize: forgetful } }) },
     });
-    const call = { name: 'all', args: undefined, space: 'team', user: 'eve', dev, outsider: { claims: undefined } };
+    const call = { name: 'all', args: undefined, space: 'team', user: 'eve', outsider: { claims: undefined } };
     expect(answerQuery(app, new Tables(app), call)).toMatchObject({ ok: false, error: { code: 'query-failed' } });
   });
 

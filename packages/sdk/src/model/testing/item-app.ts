@@ -29,8 +29,8 @@ export const REPLICA = 'r1' as ReplicaId;
 export const CALL = { update: { id: { replica: REPLICA, seq: 1 }, at: 1000 }, user: 'ann' };
 
 /** A transaction in which writing is allowed from the start. */
-export function begin(reader: Reader, dev = false): { transaction: Transaction; tx: AppTx } {
-  const transaction = new Transaction(reader, CALL, dev);
+export function begin(reader: Reader): { transaction: Transaction; tx: AppTx } {
+  const transaction = new Transaction(reader, CALL);
   transaction.enter('writing');
   // reason: the class of the app has a getter for each of its tables.
   return { transaction, tx: new app.Tx(transaction) as unknown as AppTx };

@@ -1,9 +1,7 @@
 /**
- * All queries of a page share their rows. If an app changed one by mistake, other parts of the page
- * would show a value that nobody has written. So in development rows are frozen, and such code
- * fails at once. It takes a while to freeze a date, so rows are frozen when they are read, not when
- * a space is opened. Production hands out copies instead (working-copy.ts), except to the code
- * that only reads in an app with `pureReads`.
+ * Queries and mutations get the stored rows themselves. If an app changed one by mistake, other
+ * code would see a value that nobody has written, so rows are frozen and such code fails at once.
+ * That happens when a row is first read, because most rows of a space never are.
  */
 import { OxbowError } from '../../protocol/index.js';
 import { isRecord } from '../../protocol/data/any-realm.js';
@@ -25,7 +23,7 @@ export function freezeValue<T>(value: T): T {
   return value;
 }
 
-/** How many objects and methods `freezeRow` has locked. A server doesn't blame the app for them. */
+/** How many objects `freezeRow` has frozen. A server doesn't blame the app for them. */
 export let frozenValues = 0;
 
 /**
@@ -61,40 +59,41 @@ export function freezeResult(result: unknown): void {
   try {
     freezeValue(result);
   } catch {
-    // A getter or proxy that throws, or a very long chain, is a valid result in production, too.
+    // A getter or proxy that throws, or a very long chain, is a valid result, too.
   }
 }
 
 const CHANGES = /^(set|add|clear|delete|getOrInsert)/;
 
-interface Locks {
-  /** The names of the methods that would change the object. */
-  readonly methods: readonly string[];
-  readonly thrower: PropertyDescriptor;
-}
-
-/** By the prototypes of `Date`, `Map` and `Set`. */
-let locks: Map<unknown, Locks> | undefined;
+/** For the prototypes of `Date`, `Map` and `Set`, one that inherits from it and refuses changes. */
+let lockedBy: Map<unknown, object> | undefined;
 
 /**
- * Gives a `Date`, `Map` or `Set` properties that hide the methods of its prototype, and returns
- * false for any other object. Loops, copies and comparisons do not see these properties. Another
- * prototype would not do, because some comparisons check the prototype.
+ * Locks a `Date`, `Map` or `Set`, and returns false for any other object. Hiding each setter by a
+ * property of the object itself would take fifteen times as long.
  */
 function lock(value: object): boolean {
-  locks ??= new Map([Date, Map, Set].map((kind) => [kind.prototype, locksOf(kind)]));
-  const own = locks.get(Object.getPrototypeOf(value));
-  if (own === undefined) return false;
-  // One call of `defineProperties` takes half as long again.
-  for (const method of own.methods) Object.defineProperty(value, method, own.thrower);
-  frozenValues += own.methods.length;
-  return true;
+  lockedBy ??= new Map([Date, Map, Set].map((kind) => [kind.prototype, lockedPrototypeOf(kind)]));
+  const locked = lockedBy.get(Object.getPrototypeOf(value));
+  if (locked !== undefined) Object.setPrototypeOf(value, locked);
+  return locked !== undefined;
 }
 
-function locksOf({ name, prototype }: DateConstructor | MapConstructor | SetConstructor): Locks {
+function lockedPrototypeOf(kind: DateConstructor | MapConstructor | SetConstructor): object {
+  const { name, prototype } = kind;
   const value = (): never => {
     throw new OxbowError('value-shared', explain(() => `Cannot change a ${name} of a row in place. Change a copy of it.`));
   };
   const methods = Object.getOwnPropertyNames(prototype).filter((method) => CHANGES.test(method));
-  return { methods, thrower: { value } };
+  return Object.create(prototype, {
+    [UNLOCKED]: { value: prototype },
+    ...Object.fromEntries(methods.map((method) => [method, { value }])),
+  });
 }
+
+/** A bundled app has its own copy of this file, which must recognize the server's locks. */
+const UNLOCKED = Symbol.for('oxbow.unlocked');
+
+/** Like `Object.getPrototypeOf`, but sees through the lock of a `Date`, `Map` or `Set`. */
+export const unlockedPrototypeOf = (value: object): unknown =>
+  Reflect.get(value, UNLOCKED) ?? Object.getPrototypeOf(value);

@@ -105,7 +105,7 @@ test.each([1, 2, 3, 4])('the index gives the hits, order, steps and read sets of
       const range: Range = { from: pick('', ...indexKeys), to: pick(undefined, pick(...indexKeys), `${pick(...indexKeys)}\0`) };
       const [expected, actual] = pair.map(({ app, tables }) => {
         const call = { update: { id: { replica: 'r' as never, seq: 1 }, at: 0 }, user: null };
-        const transaction = new Transaction(tables, isUpdate ? call : undefined, false);
+        const transaction = new Transaction(tables, isUpdate ? call : undefined);
         transaction.enter('writing');
         const { note } = new app.Tx(transaction) as unknown as Tx<typeof app>;
         if (own !== undefined) note.put(own as never);
@@ -130,7 +130,7 @@ test('a committed row with too many words is found as in a sorted map of all ind
   const [expected, actual] = apps.map((app) => {
     const tables = new Tables(app);
     tables.load('note', [['a', { id: 'a', title }], ['b', { id: 'b', title: 'word7 last' }]]);
-    const { note } = new app.Tx(new Transaction(tables, undefined, false)) as unknown as Tx<typeof app>;
+    const { note } = new app.Tx(new Transaction(tables, undefined)) as unknown as Tx<typeof app>;
     return ['word19999', 'last', 'word7 last'].map((typed) => note.index('all').search(typed).all().map(({ id }) => id));
   });
   expect(actual).toEqual(expected);

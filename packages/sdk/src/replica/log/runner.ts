@@ -44,7 +44,7 @@ export interface RunnerConfig<A extends AppDefinition> {
   readonly app: A;
   /** The home of the updates. A runner of queries needs none. */
   readonly space?: string;
-  /** Freeze rows, and check and report more. */
+  /** Check and report more. */
   readonly dev: boolean;
   readonly migrations: Pick<RowMigrations, 'isBehind'>;
   /** This is told of mutations that throw. */
@@ -142,7 +142,7 @@ export class Runner<A extends AppDefinition = AppDefinition> {
 
   /** Undefined if the update has nothing to undo. Errors: `bad-inverse`, `undo-unknown`. */
   inverse({ parsed }: LogEntry, deed: Omit<Done, 'parsed'>): Inverse | undefined {
-    return findInverse(this.app, { ...deed, parsed, space: this.#space ?? '', dev: this.dev });
+    return findInverse(this.app, { ...deed, parsed, space: this.#space ?? '' });
   }
 
   /** Never throws: an error of `fn` is in the result. */
@@ -152,7 +152,7 @@ export class Runner<A extends AppDefinition = AppDefinition> {
     try {
       // reason: the app's transactions have a getter for each table that A names
       // (model/rows/tx.ts).
-      return observe(this.app, reader, fn as unknown as (tx: TxCore) => R, this.dev);
+      return observe(this.app, reader, fn as unknown as (tx: TxCore) => R);
     } finally {
       isRunning = was;
     }

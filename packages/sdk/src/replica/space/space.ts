@@ -744,7 +744,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     const { runner, builds } = this.#state;
     const building = builds.length;
     const run = runner.observe(this.rows(view), fn);
-    if (isShared && runner.dev && run.ok) freezeResult(run.result);
+    if (isShared && run.ok) freezeResult(run.result);
     // The end of the turn sets the timer for an index that has become worth building.
     if (builds.length > building) this.#owner.endTurnSoon();
     return run;

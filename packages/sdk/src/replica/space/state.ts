@@ -4,7 +4,7 @@
  * of it.
  */
 import { isAboutForm } from '../../model/define/form.js';
-import { freezeValue, OUTCOME_TABLE, outcomeIn, Refusals, Tables } from '../../model/index.js';
+import { OUTCOME_TABLE, outcomeIn, Refusals, Tables } from '../../model/index.js';
 import { APPLIED, standingWith } from '../../model/run/needs.js';
 import { indexesOf } from '../../model/rows/tables.js';
 import { isDroppedHistory, OxbowError, updateKey } from '../../protocol/index.js';
@@ -59,7 +59,7 @@ export interface StateConfig<A extends AppDefinition> {
   readonly isLeaderTab?: boolean;
   /** The user in whose name own updates run. */
   readonly user: string | null;
-  /** Freeze rows, and check and report more. */
+  /** Check and report more. */
   readonly dev: boolean;
   readonly report?: ((error: OxbowError) => void) | undefined;
   /** Set if the app has mutations that write to several spaces. */
@@ -436,11 +436,6 @@ export class SpaceState<A extends AppDefinition> implements Holding {
 
   get foreignCount(): number {
     return this.layers.log.size - this.layers.log.ownCount;
-  }
-
-  /** Freezes a received row in development, like the app's own rows. */
-  row<R extends Row | null>(row: R): R {
-    return this.dev ? freezeValue(row) : row;
   }
 
   #tablesOf(stored: readonly StoredTable[]): Tables {

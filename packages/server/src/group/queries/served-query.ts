@@ -232,7 +232,7 @@ export class ServedQuery implements ScheduledQuery, QueuedTask, Reading, Guest, 
     const isOutsider = !includesRead(this.#right?.value ?? 'none');
     const fromMs = uptimeMs(config);
     const ran = code.attempt(
-      { what: 'query', space, user, name }, (dev) => this.#run(actor.rows, dev, isOutsider),
+      { what: 'query', space, user, name }, () => this.#run(actor.rows, isOutsider),
       config.limits.reportMapMs);
     if (ran.kind === 'indexing') {
       queue.add(this);
@@ -261,11 +261,11 @@ export class ServedQuery implements ScheduledQuery, QueuedTask, Reading, Guest, 
     return true;
   }
 
-  #run(rows: Reader, dev: boolean, isOutsider: boolean): Observed<EncodedValue> {
+  #run(rows: Reader, isOutsider: boolean): Observed<EncodedValue> {
     const { app } = this.#queries.parts.node.config;
     const { space, user, question: { name, args } } = this;
     const outsider = isOutsider ? claimsIn(this.#client.claims.payload) : undefined;
-    const call = { name, space, user, dev, outsider, args: decodeQueryValue(args) };
+    const call = { name, space, user, outsider, args: decodeQueryValue(args) };
     return answerQuery(app, rows, call);
   }
 
@@ -340,8 +340,8 @@ export class ServedQuery implements ScheduledQuery, QueuedTask, Reading, Guest, 
   #readPast(atUs: number): void {
     const { reports, node: { config } } = this.#queries.parts;
     const { space, question: { name } } = this;
-    const run = (rows: Reader, dev: boolean): EncodedValue => {
-      const observed = this.#run(rows, dev, false);
+    const run = (rows: Reader): EncodedValue => {
+      const observed = this.#run(rows, false);
       if (observed.ok) return observed.result;
       throw observed.error;
     };

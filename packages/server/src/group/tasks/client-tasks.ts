@@ -35,7 +35,7 @@ export class ClientTasks {
       space, claims, atUs,
       job: {
         what: 'report', name: report,
-        run: (rows, dev) => mapSpace(app, rows, { report, space, dev, args: decodeTaskArgs(args) }),
+        run: (rows) => mapSpace(app, rows, { report, space, args: decodeTaskArgs(args) }),
       },
       answered: (answer) => {
         this.#open.delete(task);

@@ -41,7 +41,7 @@ export type TaskAnswer =
 export interface Job {
   readonly what: 'report' | 'query';
   readonly name: string;
-  readonly run: (rows: Reader, dev: boolean) => TaskResult['pairs'];
+  readonly run: (rows: Reader) => TaskResult['pairs'];
 }
 
 export interface TaskCall {
@@ -265,7 +265,7 @@ export class Task implements PastReader, QueuedTask {
     if (this.#right?.watch?.isInDoubt() === true) return this.fail('store-busy');
     const call = { what, space, user: this.user, name };
     const ran = this.#failing(() =>
-      code.attempt(call, (dev) => run(rowsOf(), dev), limits.reportMapMs));
+      code.attempt(call, () => run(rowsOf()), limits.reportMapMs));
     if (ran?.kind === 'indexing') return this.#tasks.awaitTurn(this);
     tally.add(what === 'report' ? 'report_tasks' : 'query_runs');
     if (ran?.kind === 'done') this.#answer({ result: { pairs: ran.result, history, csn } });

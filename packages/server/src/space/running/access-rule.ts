@@ -4,7 +4,7 @@
  * value here, and never counts as a right or as its end.
  */
 import {
-  errorMessage, isSpaceId, observeCopies, type AppDefinition, type Reader, type ReadSet,
+  errorMessage, isSpaceId, observe, type AppDefinition, type Reader, type ReadSet,
   type SpaceId,
 } from '@oxbow/sdk/internal';
 import { wasStopped, type AppCode } from './app-code.js';
@@ -74,8 +74,8 @@ export class AccessRule {
   answer(rows: Reader, user: string, space: SpaceId, mutation?: string): Answer {
     const { app, code } = this.#config;
     const call = { what: 'access', space, user } as const;
-    const ran = code.run(call, (dev) => observeCopies(app, rows, (tx): unknown =>
-      app.access?.right(tx, user, space, mutation), dev));
+    const ran = code.run(call, () => observe(app, rows, (tx): unknown =>
+      app.access?.right(tx, user, space, mutation)));
     if (ran.kind === 'stopped') {
       return { right: { space, reason: `access.right ${wasStopped(ran)}` }, reads: NO_READS };
     }

@@ -1,5 +1,5 @@
 import {
-  defineApp, observeCopies, table, Tables, type SpaceId, type Tx,
+  defineApp, observe, table, Tables, type SpaceId, type Tx,
 } from '@oxbow/sdk/internal';
 import { describe, expect, test } from 'vitest';
 import { AppCode, type AppCall } from './app-code.js';
@@ -27,8 +27,8 @@ describe('a run that was stopped for its time', () => {
   const call: AppCall = { what: 'query', space: 'shop' as SpaceId };
 
   /** Runs a query that reads a list of this length, and needs this much time. */
-  function limitsFor(length: number, neededMs: number, pureReads = false, line: () => unknown = () => 0) {
-    const app = defineApp({ name: 'shop', version: 1, tables, pureReads, mutations: {} });
+  function limitsFor(length: number, neededMs: number, line: () => unknown = () => ({})) {
+    const app = defineApp({ name: 'shop', version: 1, tables, mutations: {} });
     const rows = new Tables(app);
     rows.apply([{ table: 'order', key: 'a', row: { id: 'a', lines: Array.from({ length }, line) } }]);
     const limits: number[] = [];
@@ -41,24 +41,20 @@ describe('a run that was stopped for its time', () => {
       },
     });
     const read = (tx: object) => (tx as Tx<typeof tables>).order.all()[0]?.lines.length;
-    const { kind } = code.run(call, (dev) => observeCopies(app, rows, read, dev));
+    const { kind } = code.run(call, () => observe(app, rows, read));
     return { kind, limits };
   }
 
-  test('runs again with more time if it has copied much', () => {
-    expect(limitsFor(400_000, 700)).toEqual({ kind: 'done', limits: [500, 901] });
-  });
-
   test('runs again with more time if it has frozen much', () => {
-    expect(limitsFor(300_000, 700, true, () => ({}))).toEqual({ kind: 'done', limits: [500, 801] });
+    expect(limitsFor(300_000, 700)).toEqual({ kind: 'done', limits: [500, 801] });
   });
 
   test('is stopped again after at most two more seconds if it never ends', () => {
     expect(limitsFor(2_100_000, Infinity)).toEqual({ kind: 'stopped', limits: [500, 2_500] });
   });
 
-  test('does not run again if it has copied little or nothing', () => {
+  test('does not run again if it has frozen little or nothing', () => {
     expect(limitsFor(1_000, 700)).toEqual({ kind: 'stopped', limits: [500] });
-    expect(limitsFor(400_000, 700, true)).toEqual({ kind: 'stopped', limits: [500] });
+    expect(limitsFor(400_000, 700, () => 0)).toEqual({ kind: 'stopped', limits: [500] });
   });
 });

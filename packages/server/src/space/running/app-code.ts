@@ -3,7 +3,7 @@
  * migrations, reports and queries. Such code may never end, so the host can stop it. It only reads
  * and collects results, so a stop leaves nothing half done (docs/internals/app-code.md).
  */
-import { copiedValues, frozenValues, type SpaceId, type UpdateId } from '@oxbow/sdk/internal';
+import { frozenValues, type SpaceId, type UpdateId } from '@oxbow/sdk/internal';
 
 /** Names a run for the log, and for the next process if this one has to end. */
 export interface AppCall {
@@ -15,8 +15,7 @@ export interface AppCall {
   readonly id?: UpdateId;
 }
 
-/** `isChecked`: the run is to make the checks of development. */
-type Run<T> = (isChecked: boolean) => T;
+type Run<T> = () => T;
 
 /** `ended`: the same call could not be stopped, and has ended the last process. */
 export interface Stopped {
@@ -43,7 +42,6 @@ export const INDEX_UNITS = 1_000;
 export interface AppCodeParts {
   /** Default: nothing is ever stopped. */
   readonly asApp?: AsApp | undefined;
-  readonly dev?: boolean | undefined;
   readonly limitMs: number;
   readonly indexUnits?: number | undefined;
   /** The time for timeouts. */
@@ -58,11 +56,10 @@ const INDEXING = { kind: 'indexing' } as const;
 const UNFINISHED = new Error('An index is still being built. This run does not count.');
 /** Clients ask for a right or a space again and again. Such a call is not repeated for so long. */
 const REMEMBERED_MS = 60_000;
-const CHECKED_SHARE = 0.25;
-/** Several times what it takes to copy or freeze a part of a row, even on a slow machine. */
-const COPY_MS_PER_VALUE = 0.001;
+/** Several times what it takes to freeze a part of a row, even on a slow machine. */
+const FREEZE_MS_PER_VALUE = 0.001;
 /** A node stops sending pulses after twice the limit plus 3 s, and both runs must end before. */
-const COPY_MS_MAX = 2_000;
+const FREEZE_MS_MAX = 2_000;
 
 const isTooSlow = (ran: Ran<unknown>): boolean => ran.kind === 'stopped' && ran.why === 'time';
 
@@ -70,7 +67,6 @@ export class AppCode {
   readonly #parts: AppCodeParts;
   readonly #remembered = new Map<string, { readonly stopped: Stopped; readonly untilMs: number }>();
   #isRunning = false;
-  #isChecked = false;
   #unitsLeft = 0;
   #unfinished: Unfinished | undefined;
 
@@ -108,15 +104,15 @@ export class AppCode {
     call: AppCall, limitMs: number, run: Run<T>, units: number,
   ): Ran<T> | typeof INDEXING {
     // A mutation may ask for a right. The limit is for both together.
-    if (this.#isRunning) return { kind: 'done', result: run(this.#isChecked) };
+    if (this.#isRunning) return { kind: 'done', result: run() };
     const known = this.#remembered.size === 0 ? undefined : this.#rememberedOf(call);
     if (known !== undefined) return known;
-    const { dev, indexUnits = INDEX_UNITS } = this.#parts;
+    const { indexUnits = INDEX_UNITS } = this.#parts;
     this.#isRunning = true;
     this.#unitsLeft = indexUnits;
     let ran: Ran<T> | undefined;
     try {
-      ran = dev ? this.#inDevelopment(call, limitMs, run) : this.#unchecked(call, limitMs, run);
+      ran = this.#withinLimit(call, limitMs, run);
     } catch (error) {
       if (!this.isVoid) throw error;
     } finally {
@@ -131,30 +127,16 @@ export class AppCode {
   }
 
   /**
-   * The checks of development can make a run fifteen times as slow, and must not get it stopped.
-   * So most of the time is kept for a run without them.
+   * The rows that a run reads are frozen, which must not get it stopped. If that can have taken
+   * half of its time, it runs once more, with that time on top of the limit.
    */
-  #inDevelopment<T>(call: AppCall, limitMs: number, run: Run<T>): Ran<T> {
+  #withinLimit<T>(call: AppCall, limitMs: number, run: Run<T>): Ran<T> {
     const { asApp = plainly } = this.#parts;
-    this.#isChecked = true;
-    const ran = asApp(call, Math.ceil(limitMs * CHECKED_SHARE), () => run(true));
-    if (!isTooSlow(ran)) return ran;
-    this.#isChecked = false;
-    const leftMs = Math.ceil(limitMs * (1 - CHECKED_SHARE));
-    return this.#unchecked(call, leftMs, run);
-  }
-
-  /**
-   * The rows that such a run reads are copied or frozen, which must not get it stopped either. If
-   * that can have taken half of its time, it runs once more, with that time on top of the limit.
-   */
-  #unchecked<T>(call: AppCall, limitMs: number, run: Run<T>): Ran<T> {
-    const { asApp = plainly } = this.#parts;
-    const valuesBefore = copiedValues + frozenValues;
-    const ran = asApp(call, limitMs, () => run(false));
-    const copyMs = Math.ceil((copiedValues + frozenValues - valuesBefore) * COPY_MS_PER_VALUE);
-    if (!isTooSlow(ran) || this.isVoid || copyMs < limitMs / 2) return ran;
-    return asApp(call, limitMs + Math.min(copyMs, COPY_MS_MAX), () => run(false));
+    const valuesBefore = frozenValues;
+    const ran = asApp(call, limitMs, run);
+    const freezeMs = Math.ceil((frozenValues - valuesBefore) * FREEZE_MS_PER_VALUE);
+    if (!isTooSlow(ran) || this.isVoid || freezeMs < limitMs / 2) return ran;
+    return asApp(call, limitMs + Math.min(freezeMs, FREEZE_MS_MAX), run);
   }
 
   #stopped(call: AppCall, stopped: Stopped): void {

@@ -20,7 +20,7 @@ export function observeAcross<A extends AppDefinition, R>(
   const singles = new Map<string, Transaction>();
   const inSpace = (home: Transaction, space: string): Transaction => {
     const single = singles.get(space) ??
-      new Transaction(rows.get(space) ?? new Tables(runner.app), undefined, runner.dev, home);
+      new Transaction(rows.get(space) ?? new Tables(runner.app), undefined, home);
     singles.set(space, single);
     return single;
   };

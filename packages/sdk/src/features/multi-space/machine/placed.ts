@@ -2,7 +2,7 @@
 import type { Execution } from '../../../model/index.js';
 import { alternativesIn } from '../../../model/run/execute.js';
 import { namedSpaces } from '../../../model/run/other-spaces.js';
-import { workingCopy } from '../../../model/values/working-copy.js';
+import { freezeValue } from '../../../model/values/freeze.js';
 import type { ReplicaId, SpaceId } from '../../../protocol/index.js';
 import type { LogEntry } from '../../../replica/log/log.js';
 
@@ -42,7 +42,7 @@ function fallbackSpaces({ home, entry: { parsed } }: Placed): readonly SpaceId[]
   if (spaces === undefined || alternatives === undefined) return NONE;
   const named: SpaceId[] = [];
   try {
-    for (const args of alternativesIn(alternatives(workingCopy(parsed.args), { space: home }))) {
+    for (const args of alternativesIn(alternatives(freezeValue(parsed.args), { space: home }))) {
       named.push(...namedSpaces(spaces, args, home));
     }
   } catch {
@@ -58,7 +58,7 @@ function spacesOfRun({ home, entry }: Placed, run: Execution): readonly SpaceId[
   const isUnnamed = parsed?.kind === 'ready' && entry.refusal !== undefined;
   if (!isUnnamed || parsed.definition.spaces === undefined) return [home];
   try {
-    return [home, ...namedSpaces(parsed.definition.spaces, workingCopy(parsed.args), home)];
+    return [home, ...namedSpaces(parsed.definition.spaces, freezeValue(parsed.args), home)];
   } catch {
     // The server gets the same error, and rejects the update with it.
     return [home];

@@ -24,7 +24,7 @@ export class DeviceSource {
     const run = (tx: unknown): Value => queryOnDevice(runner.app, tx as TxCore, call);
     this.#live = this.#lives.open((): Observed<Value> => {
       const observed = runner.observe(replica.rows('tentative'), run);
-      if (observed.ok && runner.dev) freezeResult(observed.result);
+      if (observed.ok) freezeResult(observed.result);
       return observed;
     }, 'tentative');
     replica.lives.followers.add(this.#lives);

@@ -220,7 +220,7 @@ export class LiveNamedQuery implements OpenQuery, PartOwner {
   #combine(parts: ReadonlyMap<string, Value>): Combined {
     try {
       const value = reduceParts(this.#call.app, this.name, [...parts.values()]);
-      if (this.#queries?.machine.dev === true) freezeResult(value);
+      freezeResult(value);
       const { value: before } = this.#combined;
       return (this.#combined = { value: sameResult(before, value) ? before : value });
     } catch (failure) {

@@ -126,7 +126,7 @@ export class QueryPart implements PartFacts {
     const { name, args } = this.#owner;
     this.#line ??= new ServerLine(
       this.#owner, { space: this.space, name, args, isLive: true }, queries.newBackoff(),
-      (answer) => this.#onAnswer(answer, machine.dev));
+      (answer) => this.#onAnswer(answer));
     this.#line.look(turn);
   }
 
@@ -201,7 +201,7 @@ export class QueryPart implements PartFacts {
     this.#owner.changed();
   }
 
-  #onAnswer(answer: QueryAnswer, dev: boolean): void {
+  #onAnswer(answer: QueryAnswer): void {
     const isCut = 'code' in answer && answer.code === 'not-connected';
     if (!isCut) this.missedLinks = 0;
     else if (this.#line?.isUnanswered) this.missedLinks += 1;
@@ -211,7 +211,7 @@ export class QueryPart implements PartFacts {
     if (history === this.#seen.history && csn < this.#seen.csn) return;
     const value = decodeQueryValue(answer.value);
     this.#seen = { history, csn };
-    this.#show(dev ? freezeValue(value) : value);
+    this.#show(freezeValue(value));
   }
 
   #onRefusal({ code, message, isPassing }: QueryRefusal): void {

@@ -9,6 +9,7 @@ import type { Scan, Search } from '../../../model/rows/scan.js';
 import { compareTexts } from '../../../model/values/key.js';
 import { plainFormOf } from '../../../model/words/pairs.js';
 import { eachText } from '../../../model/words/texts.js';
+import { freezeRow } from '../../../model/values/freeze.js';
 import { OxbowError } from '../../../protocol/index.js';
 import type { Row } from '../../../protocol/index.js';
 import { mustKnowOptions } from '../../../protocol/data/known-options.js';
@@ -79,7 +80,7 @@ export function ranked(given: object, options?: RankedOptions<Row>): RankedRow<R
   }
 
   const isWanted = (row: Row): boolean => {
-    const verdict = where(transaction.forApp(row));
+    const verdict = where(freezeRow(row));
     // A promise would count as true, and let every row pass.
     if (typeof verdict !== 'object' || typeof Object(verdict).then !== 'function') return verdict;
     throw badQuery('`where` has returned a promise. It must decide at once, without `async`');
@@ -92,7 +93,7 @@ export function ranked(given: object, options?: RankedOptions<Row>): RankedRow<R
   addScores(found, typed, match);
   const best = bestOf(found.matches, count, (candidate) =>
     isWanted(candidate.hit.row) && confirm(candidate, search, typed));
-  return best.map(({ hit: { row }, score }) => ({ row: transaction.forApp(row), score }));
+  return best.map(({ hit: { row }, score }) => ({ row: freezeRow(row), score }));
 }
 
 const badQuery = (problem: string): OxbowError =>

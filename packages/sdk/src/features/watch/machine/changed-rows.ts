@@ -6,10 +6,9 @@
  * memory is bounded by the number of rows, however seldom the caller takes the changes.
  */
 import { ALL, isInRange, keyValue, PRIMARY } from '../../../model/index.js';
-import type { AppDefinition, Key, Range, Reader, ReadSet } from '../../../model/index.js';
+import type { Key, Range, Reader, ReadSet } from '../../../model/index.js';
 import { freezeRow } from '../../../model/values/freeze.js';
 import { startBounds } from '../../../model/values/key.js';
-import { sharedCopy } from '../../../model/values/working-copy.js';
 import type { KeyText, Row } from '../../../protocol/index.js';
 import type { Rebased } from '../../../replica/log/layers.js';
 import type { RowChange } from '../../../replica/log/overlay.js';
@@ -56,9 +55,6 @@ export interface WatchedRows {
   readonly table: string;
   readonly view: View;
   readonly startsWith: string | undefined;
-  readonly dev: boolean;
-  /** Default: rows are copied in production. */
-  readonly app?: Pick<AppDefinition, 'pureReads'>;
 }
 
 interface Entry {
@@ -142,8 +138,8 @@ export class ChangedRows implements Watch<Row, Key>, RowListener {
         changes.push({
           space,
           key: keyValue(key),
-          before: before && this.#shared(before),
-          now: now && this.#shared(now),
+          before: before && freezeRow(before),
+          now: now && freezeRow(now),
         });
       }
     }
@@ -156,13 +152,9 @@ export class ChangedRows implements Watch<Row, Key>, RowListener {
     for (const [space, reader] of this.#of.readers()) {
       const rows: Row[] = [];
       const hits = reader.scan(this.#of.table, PRIMARY, this.#range, false);
-      for (let hit = hits.take(); hit; hit = hits.take()) rows.push(this.#shared(hit.row));
+      for (let hit = hits.take(); hit; hit = hits.take()) rows.push(freezeRow(hit.row));
       bySpace.set(space, rows);
     }
     return { kind: 'all', rows: [...bySpace.values()].flat(), bySpace };
-  }
-
-  #shared(row: Row): Row {
-    return this.#of.dev || this.#of.app?.pureReads ? freezeRow(row) : sharedCopy(row);
   }
 }

@@ -1,4 +1,4 @@
-/** With `pureReads`, code that only reads gets the stored rows, and still cannot change them. */
+/** The app's code gets the stored rows themselves, and still cannot change them. */
 import { report, runReport } from '@oxbow/sdk/backend';
 import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/node';
 import { openQuery, query } from '@oxbow/sdk/queries';
@@ -40,7 +40,7 @@ describe.each([['production', false], ['development', true]])('in %s', (_, dev) 
       return true;
     }
     const app = defineApp({
-      name: 'shop', version: 1, pureReads: true,
+      name: 'shop', version: 1,
       tables: { order: table<Order>()({ key: 'id' }) },
       access: { from: (space) => space, right: (tx) => spoil(tx.order.get('access')) && 'rw' },
       mutations: {
