@@ -118,7 +118,9 @@ export async function testServer<A extends AppDefinition>(
 async function listen(options: ServerOptions) {
   const data = mkdtempSync(join(tmpdir(), 'oxbow-test-'));
   try {
-    const node: OxbowServer = createNode({ ...options, data, port: 0, dev: true, followsDate: true });
+    const node: OxbowServer = createNode({
+      ...options, data, port: 0, dev: true, followsDate: true,
+    });
     return { node, data, ...await node.listen() };
   } catch (error) {
     removePath(data);

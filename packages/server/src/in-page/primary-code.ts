@@ -24,7 +24,8 @@ export const primaryCode = (around: Surroundings = {}): PrimaryCode => ({
   keyOf,
   openStore(app, storage, done) {
     const error = refusalOfRelease(app);
-    if (error !== undefined) return (around.clock ?? pageClock).soon(() => done({ ok: false, error }));
+    const { clock = pageClock } = around;
+    if (error !== undefined) return clock.soon(() => done({ ok: false, error }));
     PageStore.open(storage, (opened) => {
       done(opened.ok ? { ok: true, value: primaryStore(opened.value, around) } : opened);
     }, around.limits);
