@@ -15,7 +15,7 @@ import { startNode, type Servers } from './servers.js';
 /** The parts of today's SDK that the `client.mjs` of a released build has, too. */
 export const today = { ...sdk, ...mirror, work, cafe, menus };
 
-const ADMIN_TOKEN = 'the-admin-token-of-a-server-that-is-a-fixture';
+export const ADMIN_TOKEN = 'the-admin-token-of-a-server-that-is-a-fixture';
 
 /** The contents of `sales.json`: the IDs of two of Ann's updates. */
 export type SaleIds = Readonly<Record<'tea' | 'cake', sdk.UpdateId>>;

@@ -22,6 +22,7 @@ import { writeAccounts } from './write-accounts.js';
 import { writeBoard } from './write-board.js';
 import { writeCafe } from './write-cafe.js';
 import { writeDepot } from './write-depot.js';
+import { writeInn } from './write-inn.js';
 import { writeKiosk } from './write-kiosk.js';
 import { writeLab } from './write-lab.js';
 import { writeOffice } from './write-office.js';
@@ -151,6 +152,14 @@ async function writeClient(): Promise<void> {
   });
 }
 
+async function writeBrowserClient(): Promise<void> {
+  await build({
+    entryPoints: [join(import.meta.dirname, 'sdk.page.ts')],
+    outfile: join(into, 'page.js'), bundle: true, minify: true, format: 'esm', platform: 'browser',
+    conditions: ['oxbow-source'], logLevel: 'error',
+  });
+}
+
 /**
  * Bundles the command `oxbow`. The bundle still needs the packages that are installed in this
  * checkout.
@@ -193,7 +202,9 @@ try {
   await writeDepot(folder, into);
   await writeKiosk(folder, into);
   await writeBoard(folder, into);
+  await writeInn(folder, into);
   await writeClient();
+  await writeBrowserClient();
   await writeServer();
   // This comes last, because its editor gives the whole process a `document`.
   await (await import('./write-wiki.js')).writeWiki(folder, into);
