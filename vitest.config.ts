@@ -23,12 +23,12 @@ const exclude = [
 ];
 /**
  * These must not run beside the browsers. The first ones add network interfaces, which makes
- * Chromium cancel its requests. The others need whole cores: `busy` burns them, and the rest run
- * clusters of version 0.2, whose 256 groups lose their leaders if they get too little time.
+ * Chromium cancel its requests. The others need whole cores: `busy` burns them, and the rest open
+ * the clusters that version 0.2 stored, whose 256 groups lose their leaders if they get too little time.
  */
 const last = [
   'test/**/*.{netns,containers}.long.test.ts',
-  'test/servers/cluster/{busy,released,throttled}.long.test.ts', 'test/product/released/{accounts,merged,regrouping}.long.test.ts',
+  'test/servers/cluster/{busy,throttled}.long.test.ts', 'test/product/released/{accounts,merged,regrouping}.long.test.ts',
 ];
 const inBrowsers = [
   'test/product/e2e/**/*.test.ts', 'test/product/released/*.browser.test.ts', 'test/product/install/{creating,demo,releases}*.test.ts',
@@ -99,8 +99,6 @@ export default defineConfig({
   test: {
     pool: 'forks',
     execArgv: [OPTIMIZING_LATE, COLLECTING_LATE],
-    // test/product/released/builds.ts reads this.
-    env: { OXBOW_OLD_PROGRAMS: isOfGate(set) ? 'few' : 'all' },
     silent: 'passed-only',
     testTimeout: 300_000,
     // Some build a page and start a browser first, on machines that are busy with other tests.

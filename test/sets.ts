@@ -11,8 +11,10 @@ import { globSync } from 'tinyglobby';
 export const LONG_IN_GATE: readonly string[] = [
   // Every seed.
   'test/shared/sim/**/*.long.test.ts',
-  // Released data, except where whole clusters of processes must start for each release.
-  'test/product/released/{cafe.postgres,files,group,office,rights,schema.postgres,shop.postgres,yard}.long.test.ts',
+  // The data of every release.
+  'test/product/released/{accounts,cafe.postgres,group,office,schema.postgres,shop.postgres}.long.test.ts',
+  // Nodes of the last release, and what is too old.
+  'test/product/released/{rights,rolling.postgres,too-old.postgres,yard}.long.test.ts',
   // Every kind of server.
   'test/servers/ways/{ways,ways.s3}.long.test.ts',
   // Servers that are killed, and programs that pretend to be nodes.
@@ -57,16 +59,6 @@ export const SHARING: readonly string[] = readFileSync(new URL('sharing-processe
   .split('\n').filter((line) => line !== '' && !line.startsWith('#'));
 
 /**
- * The gate runs these with the clients and servers of only four releases (released/builds.ts), and
- * the extended set runs them again with those of all releases.
- */
-export const WITH_OLD_PROGRAMS: readonly string[] = [
-  'test/product/released/{accounts,cafe,depot,lab,large,office,released,wiki,yard}.test.ts',
-  'test/product/released/{cafe.postgres,files,group,office,rights,shop.postgres,yard}.long.test.ts',
-  'test/servers/set-back/set-back.long.test.ts',
-];
-
-/**
  * The fuzzers of parsers and data structures. The gate runs them briefly, because it would only
  * repeat the same inputs. The part `tools` runs them at length, with a new seed each time.
  */
@@ -105,7 +97,6 @@ const PLANTED_PIECES = Array.from({ length: 12 }, (_, index) => `planted/${index
  * its part that matches it, and the last piece of a part takes what is left.
  */
 const PATTERNS_OF_PIECES: Readonly<Record<string, readonly string[]>> = {
-  'faults/old-programs': WITH_OLD_PROGRAMS,
   'faults/releases': ['test/product/released/**', 'test/servers/cluster/released.*'],
   'faults/ways': ['test/servers/ways/rest.*'],
   'faults/http-postgres': ['test/servers/ways/over-http.s3.*'],
@@ -166,7 +157,7 @@ export function filesOf(set: string): string[] {
     case 'ways': return filesOf('gate').filter((file) => file.startsWith('test/servers/ways/'));
     case 'long': return find(LONG_IN_GATE, ['test/*/{sim,ways}/**']);
     case 'short': return find(everyTest, [...long, 'test/*/{sim,ways}/**']);
-    case 'faults': return [...find(long, [...LONG_IN_GATE, ...TOOLS, ...EXAMPLES, ...PLANTED]), ...find(WITH_OLD_PROGRAMS)];
+    case 'faults': return find(long, [...LONG_IN_GATE, ...TOOLS, ...EXAMPLES, ...PLANTED]);
     case 'tools': return find([...TOOLS, ...FUZZERS]);
     case 'examples': return find(EXAMPLES);
     case 'planted': return find(PLANTED);

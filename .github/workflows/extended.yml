@@ -37,7 +37,7 @@ jobs:
       fail-fast: false
       matrix:
         piece: [
-          faults/old-programs, faults/releases, faults/ways, faults/http-postgres, faults/http-cluster, faults/http,
+          faults/releases, faults/ways, faults/http-postgres, faults/http-cluster, faults/http,
           faults/mirror, faults/engines, faults/browsers, faults/pages, faults/postgres, faults/partitions,
           faults/cluster, faults/disks, faults/peers, faults/other,
           tools/fuzzers, tools/packages, tools/systemd, tools/deploy, tools/platforms,

@@ -9,12 +9,12 @@ import { peers } from '@oxbow/sdk/peers';
 import { expect, onTestFinished, test } from 'vitest';
 import { addPeersKey } from '../../../packages/server/src/drivers/peers/peers-file.js';
 import { createServer, silentLogger } from '../../../packages/server/src/index.js';
+import { releasedSdk } from '../../product/released/builds.js';
 import { Wires } from '../groups/wires.js';
 
 const WAIT = { timeout: 30_000, interval: 20 };
 const today = { ...sdk, peers };
-// reason: the module has the SDK of that build.
-const released = await import(join(import.meta.dirname, '../../product/released/1de86d7b/client.mjs')) as typeof today;
+const released = await releasedSdk<typeof today>();
 
 type Reading = { readonly id: string; readonly value: number };
 
@@ -95,7 +95,7 @@ test('devices that open nothing but a new space sync it', async () => {
 
 test.each([
   ['gets the commit that it has missed', today, released], ['passes on a commit from a newer store', released, today],
-])('a peer of version 0.6 %s, and keeps its link beside one with a pattern', async (_, anns, bens) => {
+])('a peer of the last release %s, and hears of the work of a third device', async (_, anns, bens) => {
   const { server, start, visit } = await office();
   const online = await start('cleo');
   await online.open('other');
@@ -115,9 +115,8 @@ test.each([
   const [newer, older] = anns === today ? [ann, ben] : [ben, ann];
   await write(cleo, 'site/1', 'gate');
   await connect(cleo, newer);
-  await expect.poll(() => newer.peers.list[0]?.why, WAIT).toBe('outdated');
   await write(older, 'site/1', 'pipe');
-  await sees(newer, 'site/1', { tank: 3, pump: 1, valve: 1, gate: 1, pipe: 1 });
+  for (const device of [newer, older]) await sees(device, 'site/1', { tank: 3, pump: 1, valve: 1, gate: 1, pipe: 1 });
 }, 120_000);
 
 test('a stored space that is still empty carries work from one device to another', async () => {
@@ -157,7 +156,7 @@ test.for(['ann', 'mallory'])('a pairing with a revoked device never says that it
   expect(steps).not.toContain('connected');
 });
 
-test.for(['today', '0.6'])('devices that are already connected can connect again, with a peer of %s', async (version) => {
+test.for(['today', 'the last release'])('devices that are already connected can connect again, with a peer of %s', async (version) => {
   const { server, start, visit } = await office();
   const build = version === 'today' ? today : released;
   await visit('ann', [1]);

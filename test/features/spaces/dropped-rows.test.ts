@@ -1,4 +1,4 @@
-/** A device drops the rows of a space, with a real server, real stores and released builds. */
+/** A device drops the rows of a space, with a real server, real stores and the last release. */
 import 'fake-indexeddb/auto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,6 +10,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { membersApp } from '../../../packages/server/src/group/testing/members-app.js';
 import { createNode } from '../../../packages/server/src/host/create-server.js';
 import { app } from '../../product/released/app.js';
+import { releasedSdk } from '../../product/released/builds.js';
 import { startNode } from '../../product/released/servers.js';
 
 const WAIT = { timeout: 20_000, interval: 10 };
@@ -110,7 +111,7 @@ test('a former reader who may only write can write to a space after its deletion
   expect(await after.until('committed')).toEqual({ kind: 'applied' });
 });
 
-test.each(['a0870e5', '4166b556', 'c37881b0'])('build %s fetches a forgotten space again, and sends its waiting update once', async (build) => {
+test('the last release fetches a forgotten space again, and sends its waiting update once', async () => {
   const servers = await startNode(join(folder, 'server'));
   started.push(servers);
   const [url = ''] = servers.urls;
@@ -132,8 +133,7 @@ test.each(['a0870e5', '4166b556', 'c37881b0'])('build %s fetches a forgotten spa
   expect(reports.splice(0)).toEqual(['mutation-failed']);
   await replica.close();
 
-  // reason: the file has the SDK of that build, and the app.
-  const old = await import(`../../product/released/${build}/client.mjs`) as typeof sdk & { app: typeof app };
+  const old = await releasedSdk<typeof sdk & { app: typeof app }>();
   const older = await old.openReplica({
     app: old.app, storage: old.file(path), sync: [old.server(url, { token: 'dev:ann' })], ...options,
   });

@@ -5,9 +5,8 @@ import { promisify } from 'node:util';
 import { globSync } from 'tinyglobby';
 import { expect, test } from 'vitest';
 import { needsOf } from '../../../scripts/programs.mjs';
-import { builds, BUILDS_BY_AGE } from '../released/builds.js';
 import {
-  EXAMPLES, filesOf, FUZZERS, GATE_PARTS, LONG_IN_GATE, PARTS, PIECES, plantedBugsOf, QUICK, TOOLS, WITH_OLD_PROGRAMS,
+  EXAMPLES, filesOf, FUZZERS, GATE_PARTS, LONG_IN_GATE, PARTS, PIECES, plantedBugsOf, QUICK, TOOLS,
 } from '../../sets.js';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
@@ -19,9 +18,9 @@ async function listedFor(set: string): Promise<string[]> {
   return stdout.match(/\S+\.test\.ts$/gm) ?? [];
 }
 
-const inBoth = globSync([...FUZZERS, ...WITH_OLD_PROGRAMS], { cwd: root });
+const inBoth = globSync([...FUZZERS], { cwd: root });
 
-test('every test file runs once, in the gate or in a part of the extended set, and the fuzzers and old programs run in both', async () => {
+test('every test file runs once, in the gate or in a part of the extended set, and the fuzzers run in both', async () => {
   const [gate, ...parts] = await Promise.all([listedFor('gate'), ...PARTS.map(listedFor)]);
   expect([...gate, ...parts.flat()].sort()).toEqual([...filesOf('all'), ...inBoth].sort());
   expect(gate).toEqual(expect.arrayContaining([...filesOf('quick'), ...inBoth]));
@@ -50,12 +49,6 @@ test('the nightly workflow has a job for each piece', () => {
   expect(listed.trim().split(/,\s*/)).toEqual(PIECES);
 });
 
-test('the extended set runs each file again from which the gate leaves out the programs of a release', () => {
-  const asking = filesOf('gate').filter((file) => /^import .*(runsProgramsOf|old-programs\.js)/m.test(readFileSync(`${root}/${file}`, 'utf8')));
-  expect(asking.sort()).toEqual(filesOf('faults/old-programs').sort());
-  expect([...BUILDS_BY_AGE].sort()).toEqual([...builds].sort());
-});
-
 test('the gate has all short tests, every seed and every kind of server', () => {
   const belongsToGate = /(?<!\.long)\.test\.ts$|^test\/(shared\/sim\/|servers\/ways\/ways)/;
   expect(filesOf('gate')).toEqual(expect.arrayContaining(filesOf('all').filter((file) => belongsToGate.test(file))));
@@ -73,7 +66,7 @@ test.each(['gate', 'faults', 'examples'] as const)('the set "%s" needs no progra
 });
 
 test('each name in the lists is that of a file', () => {
-  const patterns = [...LONG_IN_GATE, ...QUICK, ...FUZZERS, ...WITH_OLD_PROGRAMS, ...TOOLS, ...EXAMPLES].flatMap((pattern) => {
+  const patterns = [...LONG_IN_GATE, ...QUICK, ...FUZZERS, ...TOOLS, ...EXAMPLES].flatMap((pattern) => {
     const [before, names = '', after = ''] = pattern.split(/[{}]/);
     return names.split(',').map((name) => `${before}${name}${after}`);
   });

@@ -1,14 +1,13 @@
 /** What the tests of the data of accounts-app.ts share: a folder, the date, and clients. */
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import * as sdk from '@oxbow/sdk/node';
 import { peers } from '@oxbow/sdk/peers';
 import { expect, onTestFinished } from 'vitest';
 import { accounts } from './accounts-app.js';
 import type { Times } from './accounts-servers.js';
-import { builds } from './builds.js';
+import { builds, LAST_RELEASE, pathIn, releasedSdk } from './builds.js';
 import { unpackFolder } from './packed-folder.js';
 import { ACCOUNTS, type Bank } from './payments.js';
 
@@ -16,13 +15,13 @@ export const WAIT = { timeout: 60_000, interval: 50 };
 
 /** The released builds that have stored this file. */
 export const buildsWith = (file: string): string[] =>
-  builds.filter((name) => existsSync(join(import.meta.dirname, name, file)));
+  builds.filter((name) => existsSync(pathIn(name, file)));
 
 /** The released builds that can write to several spaces. */
 export const buildsWithAccounts = buildsWith('accounts.json');
 
 export interface ClientOptions {
-  /** True: the SDK of the released build. Default: today's. */
+  /** True: the SDK of the last release. Default: today's. */
   readonly isReleased?: boolean;
   /** The folder of the store. Default: a store in memory. */
   readonly store?: string;
@@ -40,7 +39,7 @@ export class Scene {
   readonly #ends: (() => unknown)[] = [];
 
   /** `dated` is the stored file that says when the data was written. */
-  constructor(build: string, dated = 'accounts.json') {
+  constructor(build = LAST_RELEASE, dated = 'accounts.json') {
     this.#build = build;
     this.times = JSON.parse(readFileSync(this.stored(dated), 'utf8')) as Times;
     onTestFinished(async () => {
@@ -67,20 +66,13 @@ export class Scene {
   }
 
   stored(name: string): string {
-    return join(import.meta.dirname, this.#build, name);
+    return pathIn(this.#build, name);
   }
 
   /** Returns the folder with the contents. */
   unpack(name: string): string {
     unpackFolder(this.stored(name), join(this.folder, name));
     return join(this.folder, name);
-  }
-
-  /** The command `oxbow` of the released build, and the app built with its SDK. */
-  releasedProgram(name: 'accounts' | 'office' | 'yard' = 'accounts'): { readonly command: string; readonly app: string } {
-    const app = join(this.folder, 'released-app.mjs');
-    writeFileSync(app, `export { ${name} as default } from '${pathToFileURL(this.stored('client.mjs')).href}';\n`);
-    return { command: this.stored('server.mjs'), app };
   }
 
   atEnd(end: () => unknown): void {
@@ -96,7 +88,7 @@ export class Scene {
   async client(urls: readonly string[], options: ClientOptions = {}): Promise<Bank> {
     const { isReleased = false, store, keys, user = 'ann', offline = false } = options;
     const today = { ...sdk, peers, accounts };
-    const of = isReleased ? await import(this.stored('client.mjs')) as typeof today : today;
+    const of = isReleased ? await releasedSdk<typeof today>() : today;
     return this.running(of.openReplica({
       app: of.accounts, storage: store === undefined ? of.memory() : of.file(store), offline, fallbackToMemory: false,
       sync: [

@@ -5,6 +5,7 @@ import { openLmdbStore, partitionsIn, StateFile } from '../../../packages/server
 import type { ServerOptions } from '../../../packages/server/src/index.js';
 import type { TransactionRecord } from '../../../packages/server/src/transactions/log-records.js';
 import { accounts } from './accounts-app.js';
+import type { Program } from './builds.js';
 
 /** Longer than anybody will run these tests, so that the stored past does not end. */
 export const HISTORY_DAYS = 36_500;
@@ -30,6 +31,9 @@ export async function bundledAccounts(folder: string): Promise<string> {
   });
   return outfile;
 }
+
+export const todaysProgram = async (folder: string): Promise<Program> =>
+  ({ command: 'packages/server/bin/oxbow.js', app: await bundledAccounts(folder) });
 
 /** The spaces that wait for the decision of another group, in the state of a stopped node. */
 export async function heldSpaces(data: string): Promise<string[]> {

@@ -3,31 +3,17 @@
  * that are not settled, in the middle of a division, with `--processes`, after regrouping, and with
  * kept updates.
  */
-import { execFile } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { Nodes } from '../../servers/cluster/nodes.js';
 import { Served } from '../../servers/cluster/served.js';
 import { buildsWith, buildsWithAccounts, Scene, settled, WAIT } from './accounts-scene.js';
 import { ACCOUNTS_SERVER, bundledAccounts, heldSpaces, HISTORY_DAYS } from './accounts-servers.js';
 import { unpackFolder } from './packed-folder.js';
 import {
-  balancesAfter, balancesAt, commit, COMMITTED, DECIDED, EARNED, fill, grant, KEPT, make, round, UNDECIDED, WAITING,
+  balancesAfter, balancesAt, commit, COMMITTED, DECIDED, EARNED, grant, KEPT, round, UNDECIDED,
 } from './payments.js';
 import { startCluster, statusOf } from './servers.js';
-
-/** What each build calls itself, as a pattern. */
-const VERSIONS: Readonly<Record<string, string>> = {
-  '4166b556': '0\\.1\\.0', c37881b0: '0\\.3\\.0\\+\\w+', '1311e094': '0\\.4\\.0\\+\\w+',
-  b80b8e0f: '0\\.5\\.0\\+\\w+', '1de86d7b': '0\\.6\\.0\\+\\w+', a936a331: '0\\.7\\.0\\+\\w+',
-  a6fa1693: '0\\.8\\.0\\+\\w+',
-};
-
-/** What `oxbow cluster doctor` prints about the first node, whatever its exit code is. */
-const doctor = (nodes: Nodes): Promise<string> => new Promise((resolve) => execFile(process.execPath, [
-  'packages/server/bin/oxbow.js', 'cluster', 'doctor', '--url', nodes.url(0), '--cluster-secret-file', nodes.secretFile,
-], (_, out, err) => resolve(out + err)));
 
 describe.each(buildsWithAccounts)('the partitions of build %s:', (build) => {
   test('of two prepared transactions, the decided one is completed and the other one is dropped', async () => {
@@ -46,7 +32,7 @@ describe.each(buildsWithAccounts)('the partitions of build %s:', (build) => {
     expect(await balancesAt(bank, scene.times.earnedAt.partitions)).toEqual(balancesAfter(EARNED));
   });
 
-  test('a division that is half done comes to its end, while a client of that build writes', async () => {
+  test('a division that is half done comes to its end, while a client of the last release writes', async () => {
     const scene = new Scene(build).soonAfter();
     const servers = await scene.running(startCluster(scene.unpack('dividing.gz'), true, undefined, ACCOUNTS_SERVER));
     await commit(await scene.client(servers.urls, { isReleased: true }), round('later'));
@@ -76,39 +62,6 @@ describe.each(buildsWithAccounts)('the partitions of build %s:', (build) => {
     expect(await balancesAt(bank, scene.times.earnedAt.processes)).toEqual(balancesAfter(EARNED));
     expect(await served.stop()).toBe(0);
   });
-
-  test('a cluster is updated node by node, while old and new clients write to several partitions', async () => {
-    const scene = new Scene(build);
-    const nodes = await Nodes.start({
-      folder: scene.folder, ...scene.releasedProgram(), flags: ['--partitions', '--history', '1d'],
-    });
-    scene.atEnd(() => nodes.stop());
-    const today = { command: 'packages/server/bin/oxbow.js', app: await bundledAccounts(scene.folder) };
-    const [old, fresh] = [await scene.client(nodes.urls, { isReleased: true }), await scene.client(nodes.urls)];
-    const earnedAt = await fill(old);
-    const done = [...COMMITTED];
-    for (const node of nodes.numbers) {
-      await nodes.signal(node, 'SIGTERM');
-      nodes.spawn(node, today);
-      await nodes.ready();
-      await commit(old, round(`old-${node}`));
-      const findings = await doctor(nodes);
-      if (node < 2) expect(findings).toMatch(new RegExp(`Versions differ: a \\d+\\.\\d+\\.\\d+\\+\\w+, .*c ${VERSIONS[build]}\\.`));
-      else expect(findings).toMatch(/^'a' runs Oxbow (?![^]*versions-differ)/);
-      // The new client is connected to each kind of node in turn, and sends all updates at once.
-      const passing = await scene.client([nodes.url((node + 1) % 3)], { offline: true });
-      for (const payment of WAITING) await make(passing, payment);
-      await settled(passing);
-      await passing.close();
-      await commit(fresh, round(`new-${node}`));
-      done.push(...round(`old-${node}`), ...WAITING, ...round(`new-${node}`));
-      expect(await grant(fresh)).toBe('repeated');
-    }
-    for (const bank of [old, fresh]) {
-      expect(await balancesAt(bank)).toEqual(balancesAfter(done));
-      expect(await balancesAt(bank, earnedAt)).toEqual(balancesAfter(EARNED));
-    }
-  }, 300_000);
 });
 
 test.each(buildsWith('regrouped.gz'))('a cluster that build %s has regrouped has its rows and its past, and goes on without a node', async (build) => {

@@ -1,6 +1,7 @@
 /**
  * Today's code opens what released builds have stored of updates over several spaces, of
- * `transact`, of the past and of peers, on one server. Their programs work with today's.
+ * `transact`, of the past and of peers, on one server. The programs of the last release work with
+ * today's.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,15 +11,12 @@ import { Nodes } from '../../servers/cluster/nodes.js';
 import { credit } from './accounts-app.js';
 import { buildsWithAccounts, Scene, settled, WAIT } from './accounts-scene.js';
 import { ACCOUNTS_SERVER } from './accounts-servers.js';
-import { casesFor, testWithProgramOf } from './old-programs.js';
+import { clientsFor, isInThisRun, LAST_RELEASE, releasedProgram } from './builds.js';
 import {
   balancesAfter, balancesAt, balancesShown, CARRIED, commit, COMMITTED, EARNED, fill, grant, make, round, SIGNED,
   WAITING,
 } from './payments.js';
-import { isInThisRun } from './builds.js';
 import { startNode } from './servers.js';
-
-const CLIENTS = [['today\'s client', false], ['a client of that build', true]] as const;
 
 describe.each(buildsWithAccounts.filter(isInThisRun))('the accounts that build %s stored:', (build) => {
   async function withServer() {
@@ -28,7 +26,7 @@ describe.each(buildsWithAccounts.filter(isInThisRun))('the accounts that build %
     return { scene, urls };
   }
 
-  test.each(casesFor(build, CLIENTS))('%s finds the rows, the past and the id of transact on the server, and goes on', async (_, isReleased) => {
+  test.each(clientsFor(build))('%s finds the rows, the past and the id of transact on the server, and goes on', async (_, isReleased) => {
     const { scene, urls } = await withServer();
     const bank = await scene.client(urls, { isReleased });
     expect(await grant(bank)).toBe('repeated');
@@ -47,7 +45,7 @@ describe.each(buildsWithAccounts.filter(isInThisRun))('the accounts that build %
     expect(await balancesAt(bank)).toEqual(balancesAfter(COMMITTED));
   });
 
-  test.each(casesFor(build, CLIENTS))('%s shows the waiting updates of a store, and commits them in their order', async (_, isReleased) => {
+  test.each(clientsFor(build))('%s shows the waiting updates of a store, and commits them in their order', async (_, isReleased) => {
     const { scene, urls } = await withServer();
     const bank = await scene.client(urls, { isReleased, store: scene.unpack('accounts-replica.gz'), offline: true });
     expect(await balancesShown(bank)).toEqual(balancesAfter([...COMMITTED, ...WAITING]));
@@ -76,7 +74,7 @@ describe.each(buildsWithAccounts.filter(isInThisRun))('the accounts that build %
     expect(await balancesAt(bank)).toEqual(balancesAfter([...COMMITTED, ...WAITING, last]));
   });
 
-  test.each(casesFor(build, CLIENTS))('%s with peers() keeps its certificate, and brings the update that it carries', async (_, isReleased) => {
+  test.each(clientsFor(build))('%s with peers() keeps its certificate, and brings the update that it carries', async (_, isReleased) => {
     const { scene, urls } = await withServer();
     const device = scene.unpack('peer-replica.gz');
     const bank = await scene.client(urls, { isReleased, store: join(device, 'store'), keys: join(device, 'keys'), offline: true });
@@ -97,9 +95,11 @@ describe.each(buildsWithAccounts.filter(isInThisRun))('the accounts that build %
     await expect.poll(async () => fifth(await balancesAt(cem)), WAIT).toBe(fifth(balancesAfter([...COMMITTED, CARRIED, SIGNED])));
   });
 
-  testWithProgramOf(build, 'today\'s client works with a server of that build, also with updates that it made offline', async () => {
+  if (build !== LAST_RELEASE) return;
+
+  test('today\'s client works with a server of that build, also with updates that it made offline', async () => {
     const scene = new Scene(build);
-    const nodes = await Nodes.start({ folder: scene.folder, count: 1, ...scene.releasedProgram(), flags: ['--history', '1d'] });
+    const nodes = await Nodes.start({ folder: scene.folder, count: 1, ...releasedProgram(scene.folder, 'accounts'), flags: ['--history', '1d'] });
     scene.atEnd(() => nodes.stop());
     const bank = await scene.client(nodes.urls);
     const earnedAt = await fill(bank);
@@ -111,9 +111,9 @@ describe.each(buildsWithAccounts.filter(isInThisRun))('the accounts that build %
     expect(await balancesAt(bank, earnedAt)).toEqual(balancesAfter(EARNED));
   });
 
-  testWithProgramOf(build, 'today\'s clients close spaces and compete by transact on a server of that build', async () => {
+  test('today\'s clients close spaces and compete by transact on a server of that build', async () => {
     const scene = new Scene(build);
-    const nodes = await Nodes.start({ folder: scene.folder, count: 1, ...scene.releasedProgram() });
+    const nodes = await Nodes.start({ folder: scene.folder, count: 1, ...releasedProgram(scene.folder, 'accounts') });
     scene.atEnd(() => nodes.stop());
     const bank = await scene.client(nodes.urls);
     for (let i = 0; i < 10; i++) {

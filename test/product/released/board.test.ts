@@ -1,6 +1,6 @@
 /**
  * Today's code keeps the order that peers of released builds have recorded in their updates, and
- * serves their clients in batches over HTTP. write-board.ts describes the data.
+ * serves the last release's client in batches over HTTP. write-board.ts describes the data.
  */
 import type * as sdk from '@oxbow/sdk/node';
 import { describe, expect, test } from 'vitest';
@@ -8,6 +8,7 @@ import { WebProxy } from '../../shared/stage/web-proxy.js';
 import { buildsWith, Scene, WAIT } from './accounts-scene.js';
 import type { board } from './board-app.js';
 import { DESKS, startBoards } from './board.js';
+import { LAST_RELEASE, releasedSdk } from './builds.js';
 
 const PATIENT = { timeoutMs: WAIT.timeout };
 
@@ -43,12 +44,14 @@ describe.each(buildsWith('board.gz'))('the board that build %s stored', (build) 
     expect(await inbox.read((tx) => tx.card.get('total')?.title, PATIENT)).toBe(`${2 * DESKS.length} cards`);
   });
 
+  if (build !== LAST_RELEASE) return;
+
   test('has a client whose batches over HTTP shrink until they get through', async () => {
     const { scene, node, deviceOf } = await reopen();
     const title = Array.from({ length: 20_000 }, (_, index) => (index * index).toString(36)).join(' ');
     const outbox = await (await deviceOf('fay')).open('outbox');
     await outbox.mutate.send({ id: 'long', title, list: 'news' }).until('committed');
-    const released: typeof sdk & { board: typeof board } = await import(scene.stored('client.mjs'));
+    const released = await releasedSdk<typeof sdk & { board: typeof board }>();
     const proxy = await scene.running(WebProxy.to(Number(new URL(node.urls[0] ?? '').port)));
     proxy.answerBytesMax = 20_000;
 

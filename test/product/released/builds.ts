@@ -1,39 +1,56 @@
-/** The released builds. Each has a folder beside this file, with its client, server and data. */
-import { readdirSync } from 'node:fs';
+/**
+ * The released builds, to which `npm run release` adds in releases.json. Each has a folder beside
+ * this file with the data that it stored. Only `LAST_RELEASE` and `TOO_OLD` also have programs.
+ */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { isAtLength } from '../../chance.js';
 
-/** The newest build that has stored every kind of data. Later ones have only their additions. */
-const NEWEST = 'a6fa1693';
+interface Releases {
+  /** The commit of each version, from the oldest to the newest. */
+  readonly builds: Readonly<Record<string, string>>;
+  readonly tooOld: string;
+}
 
-export const builds = readdirSync(import.meta.dirname, { withFileTypes: true })
-  .filter((entry) => entry.isDirectory()).map(({ name }) => name);
+const releases: Releases = JSON.parse(readFileSync(join(import.meta.dirname, 'releases.json'), 'utf8'));
 
-export const isBefore05 = (build: string): boolean =>
-  ['a0870e5', '4166b556', 'c37881b0', '1311e094'].includes(build);
+export const builds = Object.values(releases.builds);
 
-export const isBefore06 = (build: string): boolean => isBefore05(build) || build === 'b80b8e0f';
+/** The build whose pages, tabs, peers and nodes must keep working beside today's. */
+export const LAST_RELEASE = builds.at(-1) ?? '';
 
-export const isBefore07 = (build: string): boolean => isBefore06(build) || build === '1de86d7b';
+/** A build whose nodes today's nodes refuse. */
+export const TOO_OLD = releases.tooOld;
 
-export const isBefore08 = (build: string): boolean => isBefore07(build) || build === 'a936a331';
+export const versionOf = (build: string): string => Object.keys(releases.builds)[builds.indexOf(build)] ?? '';
+
+export const isBefore = (version: string, build: string): boolean =>
+  builds.indexOf(build) < Object.keys(releases.builds).indexOf(version);
 
 /** For the short tests: they take the older builds only with `npm test -- --all`. */
-export const isInThisRun = (build: string): boolean => isAtLength || build === NEWEST;
+export const isInThisRun = (build: string): boolean => isAtLength || build === LAST_RELEASE;
 
-/**
- * From the oldest to the newest. test/product/house/sets.test.ts checks that no folder is missing.
- */
-export const BUILDS_BY_AGE: readonly string[] = [
-  'a0870e5', '4166b556', 'c37881b0', '1311e094', 'b80b8e0f', '1de86d7b', 'a936a331', 'a6fa1693', 'a9df5a09',
-  '54f7f68c', '3917d552',
-];
+/** The clients with which a test opens the data of a build, for `test.each`. */
+export const clientsFor = (build: string): [name: string, isReleased: boolean][] =>
+  (build === LAST_RELEASE ? [["today's client", false], ['a client of that build', true]] : [["today's client", false]]);
 
-/**
- * The gate opens the data of every release, but would grow with each one if it also ran all their
- * clients and servers. So it runs those of the oldest, of the two newest, and of `NEWEST`, without
- * which most apps here would meet no old program. List a test file that asks this in
- * `WITH_OLD_PROGRAMS` of test/sets.ts, so that the extended set runs the others.
- */
-export const runsProgramsOf = (build: string): boolean =>
-  process.env.OXBOW_OLD_PROGRAMS !== 'few' || build === NEWEST
-  || !BUILDS_BY_AGE.slice(1, -2).includes(build);
+export const pathIn = (build: string, name: string): string => join(import.meta.dirname, build, name);
+
+/** The SDK of the last release, and the apps built with it. write.ts lists what it exports. */
+export const releasedSdk = <Sdk>(): Promise<Sdk> => import(pathIn(LAST_RELEASE, 'client.mjs'));
+
+/** The command `oxbow` and the module of an app, both of one build. */
+export interface Program {
+  readonly command: string;
+  readonly app: string;
+}
+
+/** Writes the module of the app into `folder`. */
+export function releasedProgram(
+  folder: string, name: 'app' | 'accounts' | 'office' | 'yard', build = LAST_RELEASE,
+): Program {
+  const app = join(folder, `${name}-${build}.mjs`);
+  writeFileSync(app, `export { ${name} as default } from '${pathToFileURL(pathIn(build, 'client.mjs')).href}';\n`);
+  return { command: pathIn(build, 'server.mjs'), app };
+}

@@ -8,21 +8,23 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { query } from '../../../packages/server/src/engine/postgres/testing/postgres-server.js';
 import { SharedPostgres } from '../../../packages/server/src/engine/postgres/testing/shared-postgres.js';
 import { buildsWith, Scene, WAIT } from './accounts-scene.js';
+import { LAST_RELEASE, releasedSdk } from './builds.js';
 import { salesIn, startCafe, startMirror, today } from './cafe.js';
 import { cafe, CAFE_MIRROR } from './cafe-app.js';
 import { confirmReplacement } from './dump.js';
-import { casesFor } from './old-programs.js';
 
 let postgres: SharedPostgres;
 beforeAll(async () => void (postgres = await SharedPostgres.join()));
 afterAll(() => postgres.close());
 
 describe.each(buildsWith('cafe-mirror.gz'))('the mirror of build %s copies what devices did, and keeps the team\'s edit and deletion,', (build) => {
-  test.each(casesFor(build, [
+  test.each([
     ['with today\'s backend', { isReleased: false, isInstalledAgain: false }],
     ['with today\'s backend, after today\'s SQL has run', { isReleased: false, isInstalledAgain: true }],
-    ['with the backend of that build, after today\'s SQL has run', { isReleased: true, isInstalledAgain: true }],
-  ]))('%s', async (_, { isReleased, isInstalledAgain }) => {
+    ...(build === LAST_RELEASE
+      ? [['with the backend of that build, after today\'s SQL has run', { isReleased: true, isInstalledAgain: true }] as const]
+      : []),
+  ] as const)('%s', async (_, { isReleased, isInstalledAgain }) => {
     const scene = new Scene(build).soonAfter();
     const folder = scene.unpack('cafe-mirror.gz');
     const url = await postgres.createDatabase();
@@ -31,7 +33,7 @@ describe.each(buildsWith('cafe-mirror.gz'))('the mirror of build %s copies what 
     scene.atEnd(() => pool.end());
     if (isInstalledAgain) await pool.query(today.mirrorSql(CAFE_MIRROR));
 
-    const of: typeof today = isReleased ? await import(scene.stored('client.mjs')) : today;
+    const of: typeof today = isReleased ? await releasedSdk() : today;
     const node = await scene.running(startCafe(folder));
     const backend = await scene.running(node.device(of.cafe, 'backend', { of }));
     const mirror = startMirror(backend, pool, of);

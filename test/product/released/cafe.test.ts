@@ -6,10 +6,9 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { buildsWith, Scene, WAIT } from './accounts-scene.js';
-import { isBefore08 } from './builds.js';
+import { clientsFor, isBefore, releasedSdk } from './builds.js';
 import { startCafe, startWorker, today, type Device, type SaleIds } from './cafe.js';
 import { menus, QUEUE } from './cafe-app.js';
-import { casesFor } from './old-programs.js';
 
 const PATIENT = { timeoutMs: WAIT.timeout };
 const SOLD = { cake: 3, coffee: 60, juice: 1, pie: 1, tea: 0 };
@@ -22,11 +21,11 @@ const soldAt = ({ bar }: Device) =>
 const saleIdsIn = (folder: string): SaleIds => JSON.parse(readFileSync(join(folder, 'sales.json'), 'utf8'));
 
 describe.each(buildsWith('cafe-expired.gz'))('the cafe that build %s stored,', (build) => {
-  describe.each(casesFor(build, [['with today\'s clients:', false], ['with the clients of that build:', true]]))('%s', (_, isReleased) => {
+  describe.each(clientsFor(build))('with %s:', (_, isReleased) => {
     async function reopen(name: string, app?: typeof menus.faulty) {
       const scene = new Scene(build).soonAfter();
       const folder = scene.unpack(name);
-      const of: typeof today = isReleased ? await import(scene.stored('client.mjs')) : today;
+      const of: typeof today = isReleased ? await releasedSdk() : today;
       const node = await scene.running(startCafe(folder, app));
       const deviceOf = (store: string, offline = false) => scene.running(node.device(of.cafe, store, { of, offline }));
       return { scene, folder, of, node, deviceOf };
@@ -104,7 +103,7 @@ describe.each(buildsWith('cafe-expired.gz'))('the cafe that build %s stored,', (
       const { scene, of, node } = await reopen('cafe-migrated.gz', menus.corrected);
       const { bar } = await scene.running(node.device(of.menus.corrected, 'ann', { of }));
       // Since 0.8, a space lists such a row, so the corrected step reaches it.
-      const values = isBefore08(build) ? { labels: 'hot, spicy' } : { tags: SOUP.tags };
+      const values = isBefore('0.8.0', build) ? { labels: 'hot, spicy' } : { tags: SOUP.tags };
       await bar.read(() => undefined, PATIENT);
       await bar.mutate.rename({ id: 'soup', title: 'Stew' }).until('committed');
       expect(await bar.read((tx) => tx.dish.get('soup'), PATIENT)).toMatchObject({ title: 'Stew', ...values });

@@ -10,10 +10,10 @@ import type { SpaceId } from '@oxbow/sdk/internal';
 import { describe, expect, test } from 'vitest';
 import { importFile } from '../../../packages/server/src/cli/import/import-file.js';
 import { buildsWith, Scene, WAIT } from './accounts-scene.js';
+import { clientsFor, releasedSdk } from './builds.js';
 import { startCafe, today } from './cafe.js';
 import { depots } from './depot-app.js';
 import { runProgram } from './office-servers.js';
-import { casesFor } from './old-programs.js';
 import { startForImport } from './servers.js';
 
 const PATIENT = { timeoutMs: WAIT.timeout };
@@ -26,10 +26,10 @@ describe.each(buildsWith('depot.gz'))('the depot that build %s stored,', (build)
     return { scene, folder: scene.unpack('depot.gz') };
   }
 
-  describe.each(casesFor(build, [['with today\'s clients:', false], ['with the clients of that build:', true]]))('%s', (_, isReleased) => {
+  describe.each(clientsFor(build))('with %s:', (_, isReleased) => {
     async function reopen(name: 'faulty' | 'corrected') {
       const { scene, folder } = unpacked();
-      const of: typeof today & { depots: typeof depots } = isReleased ? await import(scene.stored('client.mjs')) : { ...today, depots };
+      const of: typeof today & { depots: typeof depots } = isReleased ? await releasedSdk() : { ...today, depots };
       const node = await scene.running(startCafe(folder, depots[name]));
       const { bar } = await scene.running(node.device(of.depots[name], 'ann', { of }));
       await expect.poll(() => bar.pending(), WAIT).toEqual([]);

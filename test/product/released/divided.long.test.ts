@@ -1,6 +1,6 @@
 /**
  * Servers with partitions are started on data that released builds have stored. The spaces must
- * move into their partitions while a client of that build goes on writing.
+ * move into their partitions while a client of the last release goes on writing.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -14,6 +14,7 @@ import type { StateExport } from '../../../packages/server/src/snapshots/state-t
 import type { app } from './app.js';
 import { Author } from './author.js';
 import { buildsWith } from './accounts-scene.js';
+import { releasedSdk } from './builds.js';
 import { unpackFolder } from './packed-folder.js';
 import { startCluster, statusOf } from './servers.js';
 
@@ -36,13 +37,12 @@ const data = buildsWith('node.gz').flatMap((build) => [
   { build, what: 'a cluster of three', packed: 'cluster.gz', into: '', names: ['a', 'b', 'c'], commits: 6 },
 ]);
 
-test.each(data)('$what of build $build is divided into partitions while a client of that build writes', async (of) => {
+test.each(data)('$what of build $build is divided into partitions while a client of the last release writes', async (of) => {
   const { build, packed, into, names, commits } = of;
   unpackFolder(join(import.meta.dirname, build, packed), join(folder, into));
   const servers = await startCluster(folder, true, names);
   started.push(servers);
-  // reason: the module has the SDK of that build, and the app.
-  const released = await import(join(import.meta.dirname, build, 'client.mjs')) as typeof sdk & { readonly app: typeof app };
+  const released = await releasedSdk<typeof sdk & { readonly app: typeof app }>();
   const replica = await released.openReplica({
     app: released.app, storage: released.memory(), sync: [released.server(servers.urls, { token: 'dev:ivy' })],
   });

@@ -10,6 +10,8 @@ import type { Bank } from './payments.js';
 
 const today = { ...sdk, group, peers, accounts };
 
+export type Sdk = typeof today;
+
 export interface GroupDevice {
   readonly group: Group;
   readonly bank: Bank;

@@ -4,22 +4,22 @@ import { describe, expect, test } from 'vitest';
 import { importFile } from '../../../packages/server/src/cli/import/import-file.js';
 import { buildsWith, Scene, settled, WAIT } from './accounts-scene.js';
 import { ACCOUNTS_SERVER } from './accounts-servers.js';
-import { admit, connect, GroupDevices } from './group-devices.js';
-import { casesFor } from './old-programs.js';
+import { clientsFor, releasedSdk } from './builds.js';
+import { admit, connect, GroupDevices, type Sdk } from './group-devices.js';
 import { ACCOUNTS, balancesAfter, balancesAt, commit, EARNED, round, WAITING } from './payments.js';
 import { startForImport } from './servers.js';
 
 const COMMITTED = [...EARNED, ...round('paid')];
 
 describe.each(buildsWith('group.gz'))('the group that build %s stored:', (build) => {
-  test.each(casesFor(build, [['today\'s', false], ['that', true]]))('the primary commits what a member of %s build has waiting, and admits a new one', async (_, isReleased) => {
+  test.each(clientsFor(build))('the primary commits what a member with %s has waiting, and admits a new member', async (_, isReleased) => {
     const scene = new Scene(build).soonAfter();
     const devices = new GroupDevices(scene.unpack('group.gz'));
     const ann = await scene.running(devices.open('ann'));
     expect(await balancesAt(ann.bank)).toEqual(balancesAfter(COMMITTED));
     expect(ann.group.state).toMatchObject({ role: 'primary', deputy: 'bob', members: [{ user: 'ann' }, { user: 'bob' }] });
 
-    const bob = await scene.running(devices.open('bob', isReleased ? await import(scene.stored('client.mjs')) : undefined));
+    const bob = await scene.running(devices.open('bob', isReleased ? await releasedSdk<Sdk>() : undefined));
     await connect(ann, bob);
     await settled(bob.bank);
     const cem = await scene.running(devices.open('cem'));

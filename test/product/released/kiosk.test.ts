@@ -1,7 +1,7 @@
 /**
  * Today's code goes on with the owner of a store, the stale undo, the converted fields and the
- * description of a release that released builds have stored, and serves their clients over HTTP.
- * write-kiosk.ts describes the data.
+ * description of a release that released builds have stored, and serves the last release's client
+ * over HTTP. write-kiosk.ts describes the data.
  */
 import { execFile } from 'node:child_process';
 import { join, resolve } from 'node:path';
@@ -10,6 +10,7 @@ import { restoreOverwritten } from '@oxbow/sdk/undo';
 import { describe, expect, test } from 'vitest';
 import { WebProxy } from '../../shared/stage/web-proxy.js';
 import { buildsWith, Scene, WAIT } from './accounts-scene.js';
+import { LAST_RELEASE, releasedSdk } from './builds.js';
 import { startCafe, today } from './cafe.js';
 import { kiosks } from './kiosk-app.js';
 
@@ -60,9 +61,11 @@ describe.each(buildsWith('kiosk.gz'))('the kiosk that build %s stored', (build) 
     expect(stdout).toContain('oxbow-app.json');
   });
 
+  if (build !== LAST_RELEASE) return;
+
   test('has a client that syncs over HTTP behind a proxy that removes WebSockets', async () => {
     const { scene, folder, node, deviceOf } = await reopen();
-    const released: typeof today & { kiosks: typeof kiosks } = await import(scene.stored('client.mjs'));
+    const released = await releasedSdk<typeof today & { kiosks: typeof kiosks }>();
     const proxy = await scene.running(WebProxy.to(Number(new URL(node.urls[0] ?? '').port)));
     const cem = await scene.running(released.openReplica({
       app: released.kiosks.corrected,

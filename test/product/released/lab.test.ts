@@ -9,17 +9,14 @@ import { INSIDES } from '../../../packages/sdk/src/api/insides.js';
 import { PagedTable } from '../../../packages/sdk/src/replica/disk/paged-table.js';
 import { Wires } from '../../features/groups/wires.js';
 import { buildsWith, Scene, WAIT } from './accounts-scene.js';
-import { runsProgramsOf } from './builds.js';
+import { LAST_RELEASE, releasedSdk } from './builds.js';
 import { openDevice, SAMPLES, startLab, today } from './lab.js';
 import { sampleOf } from './lab-app.js';
-import { casesFor } from './old-programs.js';
 import { oxbow } from './servers.js';
 
 const PATIENT = { timeoutMs: WAIT.timeout };
 
 describe.each(buildsWith('lab-pages.gz'))('the lab that build %s stored:', (build) => {
-  const releasedSdk = (scene: Scene): Promise<typeof today> => import(scene.stored('client.mjs'));
-
   test('a paged table has all its rows in both orders, and its pending update commits', async () => {
     const scene = new Scene(build).soonAfter();
     const folder = scene.unpack('lab-pages.gz');
@@ -37,11 +34,11 @@ describe.each(buildsWith('lab-pages.gz'))('the lab that build %s stored:', (buil
     expect(reports).toEqual([]);
   });
 
-  test.each(casesFor(build, [
+  test.each([
     ['with today\'s clients', { isReleased: false, isRestoredAgain: false }],
-    ['with the clients of that build', { isReleased: true, isRestoredAgain: false }],
+    ...(build === LAST_RELEASE ? [['with the clients of that build', { isReleased: true, isRestoredAgain: false }] as const] : []),
     ['after today\'s server has restored the backup again', { isReleased: false, isRestoredAgain: true }],
-  ]))('a recovery brings each update back once and in its old order %s', async (_, { isReleased, isRestoredAgain }) => {
+  ] as const)('a recovery brings each update back once and in its old order %s', async (_, { isReleased, isRestoredAgain }) => {
     const scene = new Scene(build).soonAfter();
     const folder = scene.unpack('lab-recovery.gz');
     if (isRestoredAgain) {
@@ -49,7 +46,7 @@ describe.each(buildsWith('lab-pages.gz'))('the lab that build %s stored:', (buil
       await oxbow('restore', '--recover', '--from', join(folder, 'node.backup'), '--data', join(folder, 'node'));
     }
     const { urls } = await scene.running(startLab(folder));
-    const of = isReleased ? await releasedSdk(scene) : today;
+    const of = isReleased ? await releasedSdk<typeof today>() : today;
     const deviceOf = (user: string) => scene.running(openDevice(folder, urls, user, { of }));
     const [bob, ann] = [await deviceOf('bob'), await deviceOf('ann')];
     await expect.poll(() => [ann, bob].map(({ bench }) => bench.health.stalled?.code), WAIT).toEqual(['recovery-waits', 'recovery-waits']);
@@ -63,14 +60,14 @@ describe.each(buildsWith('lab-pages.gz'))('the lab that build %s stored:', (buil
     expect(await board.read((tx) => tx.line.all().map(({ text }) => text), PATIENT)).toEqual(['backed up', 'ann 2', 'bob 2', 'cem 2']);
   });
 
-  test.each(runsProgramsOf(build) ? ['nobody', 'ann', 'bob'] : ['nobody'])('a signed commit reaches the peer that missed it if %s still runs that build', async (outdated) => {
+  test.each(build === LAST_RELEASE ? ['nobody', 'ann', 'bob'] : ['nobody'])('a signed commit reaches the peer that missed it if %s still runs that build', async (outdated) => {
     const scene = new Scene(build).soonAfter();
     const folder = scene.unpack('lab-peers.gz');
     const away = await startLab(folder, { withPeers: true });
     await away.close();
     const wires = new Wires();
     const deviceOf = async (user: string, urls: readonly string[]) =>
-      scene.running(openDevice(folder, urls, user, { wires, of: user === outdated ? await releasedSdk(scene) : today }));
+      scene.running(openDevice(folder, urls, user, { wires, of: user === outdated ? await releasedSdk<typeof today>() : today }));
     const [ann, bob] = [await deviceOf('ann', away.urls), await deviceOf('bob', away.urls)];
     expect(bob.journal()).toEqual(['seen by both']);
 

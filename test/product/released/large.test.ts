@@ -1,8 +1,10 @@
 /**
- * A large table has sorted pages, which a first load writes in slices. Released builds know neither
- * of these, and must be able to share the store with today's at any moment.
+ * A large table has sorted pages, which a first load writes in slices. The last release must be
+ * able to share the store with today's code at any moment. Versions 0.5 and 0.6 stored such a table
+ * without orders, or with other ones.
  */
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
+import { gunzipSync } from 'node:zlib';
 import * as today from '@oxbow/sdk/node';
 import { describe, expect, test } from 'vitest';
 import { INSIDES } from '../../../packages/sdk/src/api/insides.js';
@@ -11,7 +13,7 @@ import { MemoryStore } from '../../../packages/sdk/src/drivers/storage/memory-st
 import { PagedTable } from '../../../packages/sdk/src/replica/disk/paged-table.js';
 import { readPage } from '../../../packages/sdk/src/replica/disk/pages.js';
 import { PATIENT, Stage } from '../../shared/stage/stage.js';
-import { builds, isInThisRun, runsProgramsOf } from './builds.js';
+import { pathIn, releasedSdk } from './builds.js';
 
 const ROWS = 700;
 
@@ -62,7 +64,7 @@ class Disk implements Storage {
 }
 
 async function withNotes() {
-  // Few commits are kept, so that the oldest clients get the rows too.
+  // Few commits are kept, so that a new device gets the rows instead.
   const stage = await Stage.start(appOf(today), { server: { limits: { keptEntriesMax: 4 } } });
   const notes = await (await stage.device('bob', { dev: false })).open('notes');
   for (let from = 0; from < ROWS; from += 50) await notes.mutate.fill(from).until('committed');
@@ -82,15 +84,17 @@ async function withNotes() {
   return { stage, visit };
 }
 
-const releasedSdk = (build: string): Promise<typeof today> => import(join(import.meta.dirname, build, 'client.mjs'));
+/** The writes with which that build saved the notes after its first load. */
+const storedBy = (build: string, sortedBy: 'rank' | 'text'): Disk =>
+  new Disk(JSON.parse(gunzipSync(readFileSync(pathIn(build, `large-by-${sortedBy}.json.gz`))).toString()));
 
 describe('a large table', () => {
-  test('is whole or absent for every build, wherever a crash interrupts its first load', async () => {
+  test('is whole or absent for today\'s code and the last release, wherever a crash interrupts its first load', async () => {
     const { stage, visit } = await withNotes();
     const disk = new Disk();
     await visit(today, disk, true);
     expect(disk.crashes()).toHaveLength(2);
-    for (const sdk of [today, ...await Promise.all(builds.filter(isInThisRun).filter(runsProgramsOf).map(releasedSdk))]) {
+    for (const sdk of [today, await releasedSdk<typeof today>()]) {
       expect(await visit(sdk, new Disk([...disk.writes]))).toBe(ROWS - 1);
       for (const crashed of disk.crashes()) {
         expect(await visit(sdk, crashed)).toBeUndefined();
@@ -120,33 +124,29 @@ describe('a large table', () => {
     replica.goOnline();
     await edit.until('committed');
     await replica.close();
-    for (const sdk of [today, await releasedSdk('1de86d7b')]) expect(await visit(sdk, new Disk([...storage.writes]))).toBe(ROWS + 49);
+    for (const sdk of [today, await releasedSdk<typeof today>()]) expect(await visit(sdk, new Disk([...storage.writes]))).toBe(ROWS + 49);
   });
 
   test('is sorted by its long strings, although version 0.6 has stored an order in which they are null', async () => {
     const { visit } = await withNotes();
-    const [storage, released] = [new Disk(), await releasedSdk('1de86d7b')];
-    expect(await visit(released, storage, true, 'text')).toBe(0);
+    const storage = storedBy('1de86d7b', 'text');
     expect(storage.notePages[0]?.orders).toHaveProperty(['["text"]']);
     expect(await visit(today, storage, false, 'text')).toBe(ROWS - 1);
-    expect(await visit(released, storage, false, 'text')).toBe(0);
   });
 
-  test('gets the marks for lookups after version 0.6 has stored it, which can still read it afterwards', async () => {
+  test('gets the marks for lookups after version 0.6 has stored it', async () => {
     const { stage, visit } = await withNotes();
-    const [storage, released] = [new Disk(), await releasedSdk('1de86d7b')];
-    await visit(released, storage, true);
+    const storage = storedBy('1de86d7b', 'rank');
     const replica = await stage.device('ann', { storage, offline: true });
     expect((await replica.open('notes')).query((tx) => tx.note.index('sorted').get(-5).count())).toBe(1);
     await expect.poll(() => storage.notePages.every(({ orders }) => orders?.['#2["rank"]']), PATIENT).toBe(true);
     await replica.close();
-    expect(await visit(released, storage)).toBe(ROWS - 1);
+    expect(await visit(today, storage)).toBe(ROWS - 1);
   });
 
-  test('gets its orders after a released build has stored it, and again after an index has changed', async () => {
-    const { stage, visit } = await withNotes();
-    const storage = new Disk();
-    await visit(await releasedSdk('b80b8e0f'), storage, true);
+  test('gets its orders after version 0.5 has stored it, and again after an index has changed', async () => {
+    const { stage } = await withNotes();
+    const storage = storedBy('b80b8e0f', 'rank');
     for (const [field, first] of [['rank', ROWS - 1], ['id', 0]] as const) {
       for (let start = 1; start <= 2; start++) {
         const replica = await stage.device('ann', { storage, app: appOf(today, field), offline: true });

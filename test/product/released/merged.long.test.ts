@@ -1,5 +1,4 @@
 /** An operator merges the 256 groups of a released build, and reads all data meanwhile. */
-import { execFile } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -65,8 +64,4 @@ test('backups, the list of spaces and the past are whole while the groups of bui
     const spaces = await withStoppedStore(`${file}.data`, async ({ snapshot }) => listSpaces(await snapshot()));
     expect(spaces.map(({ space }) => space), file).toEqual(ACCOUNTS.toSorted());
   }
-  const { command } = scene.releasedProgram();
-  const refusal = await new Promise<string>((resolve) => execFile(
-    process.execPath, [command, 'space', 'list', '--data', join(folder, 'a')], (_, out, err) => resolve(out + err)));
-  expect(refusal).toContain('store-newer');
 }, 300_000);

@@ -5,10 +5,10 @@ import { describe, expect, test } from 'vitest';
 import { importFile } from '../../../packages/server/src/cli/import/import-file.js';
 import { Nodes } from '../../servers/cluster/nodes.js';
 import { Scene, WAIT } from './accounts-scene.js';
+import { LAST_RELEASE, releasedProgram } from './builds.js';
 import { DAY, hasPhotoAt, leaveWaiting, NOTES, notesAt, sendWaiting, signIn, today } from './office.js';
 import { buildsWithOffice, expectJobsToRun, factsOf } from './office-scene.js';
 import { OFFICE_SERVER, runSqliteDevice } from './office-servers.js';
-import { testWithProgramOf } from './old-programs.js';
 import { oxbow, startForImport, startNode } from './servers.js';
 
 describe.each(buildsWithOffice)('the office that build %s stored:', (build) => {
@@ -44,9 +44,11 @@ describe.each(buildsWithOffice)('the office that build %s stored:', (build) => {
     ]);
   });
 
-  testWithProgramOf(build, 'today\'s clients use files, jobs and presence on a server of that build', async () => {
+  if (build !== LAST_RELEASE) return;
+
+  test('today\'s clients use files, jobs and presence on a server of that build', async () => {
     const scene = new Scene(build);
-    const nodes = await Nodes.start({ folder: scene.folder, count: 1, isAlone: true, ...scene.releasedProgram('office') });
+    const nodes = await Nodes.start({ folder: scene.folder, count: 1, isAlone: true, ...releasedProgram(scene.folder, 'office') });
     scene.atEnd(() => nodes.stop());
     const storage = today.memory();
     await leaveWaiting(await signIn(nodes.urls, 'dev:ann', { storage }), 'ann');

@@ -1,6 +1,7 @@
 /**
  * Today's code opens what released builds have stored of files, jobs, locks, the feed and rights
- * from rows, on one server and on its devices. Their clients use all this with today's server.
+ * from rows, on one server and on its devices. The last release's client uses all this with today's
+ * server.
  */
 import 'fake-indexeddb/auto';
 import { IDBFactory } from 'fake-indexeddb';
@@ -8,11 +9,10 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { Scene, WAIT } from './accounts-scene.js';
-import { isInThisRun } from './builds.js';
+import { clientsFor, isInThisRun, LAST_RELEASE, releasedSdk } from './builds.js';
 import { DAY, hasPhotoAt, NOTES, notesAt, sendWaiting, signIn, SITE, today } from './office.js';
 import { buildsWithOffice, expectFeedToGoOn, expectJobsToRun, factsOf, takeStoredLock } from './office-scene.js';
 import { OFFICE_SERVER } from './office-servers.js';
-import { casesFor, testWithProgramOf } from './old-programs.js';
 import { startNode } from './servers.js';
 import { writeDatabase, type StoredDatabase } from './stored-database.js';
 
@@ -24,12 +24,11 @@ describe.each(buildsWithOffice.filter(isInThisRun))('the office that build %s st
     const scene = new Scene(build).after(laterMs);
     const { urls } = await scene.running(startNode(scene.unpack('office-node.gz'), {}, undefined, OFFICE_SERVER));
     const as = (user: string, options?: Parameters<typeof signIn>[2]) => scene.running(signIn(urls, user, options));
-    // reason: the module has the SDK of that build, and the app.
-    const released = await import(scene.stored('client.mjs')) as typeof today;
+    const released = await releasedSdk<typeof today>();
     return { scene, as, released, facts: factsOf(scene).node };
   }
 
-  describe.each(casesFor(build, [['today\'s client', false], ['a client of that build', true]]))('%s', (_, isReleased) => {
+  describe.each(clientsFor(build))('%s', (_, isReleased) => {
     test('reads the file on the server, and uploads the one that waits in a file store', async () => {
       const { scene, as, released } = await withServer();
       const of = isReleased ? released : today;
@@ -81,7 +80,9 @@ describe.each(buildsWithOffice.filter(isInThisRun))('the office that build %s st
     await expect.poll(seen, WAIT).toEqual([['access-ended', 0], [undefined, 3]]);
   });
 
-  testWithProgramOf(build, 'a client of that build and today\'s client see each other\'s presence', async () => {
+  if (build !== LAST_RELEASE) return;
+
+  test('a client of that build and today\'s client see each other\'s presence', async () => {
     const { as, released } = await withServer();
     const [old, fresh] = [await (await as('ann', { of: released })).open(NOTES), await (await as('dan')).open(NOTES)];
     old.presence.set({ reading: 'stored' });

@@ -7,24 +7,15 @@ import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { OxbowError } from '@oxbow/sdk/internal';
 import { expect, test } from 'vitest';
 import type { PartitionsStatus } from '../../../packages/server/src/cluster/status/partitions-status.js';
-import { SEED } from '../../chance.js';
-import { History } from '../../shared/checkers/history.js';
-import { checkLinearizable } from '../../shared/checkers/linearizability.js';
-import { lists } from '../../shared/checkers/model.js';
 import { bundledApp } from '../../servers/cluster/bundled-app.js';
 import { Nodes, type NodesOptions } from '../../servers/cluster/nodes.js';
-import { underFire, urlsFor, type Client } from '../../servers/cluster/trial.js';
-import type { ListHistory } from '../../servers/cluster/writer.js';
 import { STEPS, type Step } from '../../shared/sim/regrouping.js';
 import { Scene, settled, WAIT } from './accounts-scene.js';
 import { bundledAccounts, HISTORY_DAYS } from './accounts-servers.js';
-import {
-  ACCOUNTS, balancesAfter, balancesAt, commit, COMMITTED, DECIDED, EARNED, fill, UNDECIDED,
-  type Bank, type Payment,
-} from './payments.js';
+import { paysThrough, type Past } from './payers.js';
+import { COMMITTED, DECIDED, fill, UNDECIDED } from './payments.js';
 import { CLUSTER_SECRET } from './servers.js';
 
 const BUILD = '4166b556';
@@ -76,32 +67,15 @@ async function start(scene: Scene, options: Omit<NodesOptions, 'app'>): Promise<
   return nodes;
 }
 
-interface Regrouping {
+interface Regrouping extends Past {
   readonly steps: readonly Step[];
   readonly order: () => Promise<unknown>;
   readonly isDone: (status: PartitionsStatus) => boolean;
-  /** What is committed already, and a time at which only `EARNED` was. */
-  readonly before: readonly Payment[];
-  readonly earnedAt: number;
 }
 
 async function holdsThroughKills(scene: Scene, nodes: Nodes, regrouping: Regrouping): Promise<void> {
-  const { before, earnedAt } = regrouping;
-  const history: ListHistory = new History();
-  const payers = await Promise.all(['old', 'new'].map(async (name, at) => new Payer(name, history,
-    await scene.client(urlsFor(at, nodes.urls.slice(0, 3)), { isReleased: name === 'old' }))));
   const fault = { name: 'a kill at each step', run: () => killAtEachStep(scene, nodes, regrouping) };
-  await underFire({ nodes, faults: [fault], rounds: 1, seed: SEED, spaces: ACCOUNTS }, payers);
-
-  for (const payer of payers) await payer.readAll();
-  expect(checkLinearizable(lists, history.operations())).toMatchObject({ kind: 'linearizable' });
-  // The checker has judged the order of the new notes.
-  const anyOrder = (balances: readonly string[]): string[][] =>
-    balances.map((text) => text.split(/[ ()]/).sort());
-  const bank = await scene.client(nodes.urls);
-  const expected = balancesAfter([...before, ...payers.flatMap(({ paid }) => paid)]);
-  expect(anyOrder(await balancesAt(bank))).toEqual(anyOrder(expected));
-  expect(await balancesAt(bank, earnedAt)).toEqual(balancesAfter(EARNED));
+  await paysThrough(scene, nodes, [fault], regrouping);
 }
 
 /** Gives the order, and starts killed nodes again until the groups are at rest. */
@@ -131,58 +105,3 @@ const oxbow = (nodes: Nodes, ...args: readonly string[]): Promise<unknown> =>
 
 const statusOf = async (nodes: Nodes): Promise<PartitionsStatus | undefined> =>
   (await nodes.status(0))?.partitions;
-
-/** Each payment appends its note to two accounts, so each account is a list for the checker. */
-class Payer implements Client {
-  readonly name: string;
-  readonly paid: Payment[] = [];
-  readonly #history: ListHistory;
-  readonly #bank: Bank;
-
-  constructor(name: string, history: ListHistory, bank: Bank) {
-    this.name = name;
-    this.#history = history;
-    this.#bank = bank;
-  }
-
-  get committed(): readonly string[] {
-    return this.paid.map(({ note }) => note);
-  }
-
-  /** The money goes round, so that no account gets poor. */
-  async write(): Promise<void> {
-    const [from, to, value] = [this.#account(0), this.#account(5), `${this.name}#${this.paid.length}`];
-    const asked = [from, to].map((key) => this.#history.asked(`${this.name} ${key}`, { kind: 'append', key, value }));
-    const payment = { from, to, euros: 1, note: value };
-    await commit(this.#bank, [payment]);
-    for (const operation of asked) operation.answered('ok');
-    this.paid.push(payment);
-  }
-
-  async read(): Promise<void> {
-    await this.#read(this.#account(4), 5_000).catch((error: unknown) => {
-      // There was no leader in time. The released SDK has an error class of its own.
-      if (!(error instanceof Error) || error.name !== OxbowError.name) throw error;
-    });
-  }
-
-  async readAll(): Promise<void> {
-    for (const account of ACCOUNTS) await this.#read(account, WAIT.timeout);
-  }
-
-  async #read(key: string, timeoutMs: number): Promise<void> {
-    const space = await this.#bank.open(key);
-    const operation = this.#history.asked(this.name, { kind: 'read', key });
-    try {
-      const notes = await space.read((tx) => tx.account.get('money')?.notes ?? [], { timeoutMs });
-      operation.answered(notes.filter((note) => note.includes('#')).join());
-    } catch (error) {
-      operation.refused();
-      throw error;
-    }
-  }
-
-  #account(ahead: number): string {
-    return ACCOUNTS[(this.paid.length + ahead) % ACCOUNTS.length] ?? '';
-  }
-}

@@ -1,11 +1,11 @@
 /**
  * Checks two promises. Today's code opens everything that released builds have stored, and clients
- * of these builds work with today's server. Each folder beside this file has the data and the
- * programs of one released build, and is named after its commit (write.ts).
+ * of the last release work with today's server. Each folder beside this file has the data of one
+ * released build, and is named after its commit (write.ts).
  */
 import 'fake-indexeddb/auto';
 import { IDBFactory } from 'fake-indexeddb';
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as sdk from '@oxbow/sdk/node';
@@ -16,16 +16,16 @@ import { addPeersKey } from '../../../packages/server/src/drivers/peers/peers-fi
 import { app } from './app.js';
 import { Author } from './author.js';
 import { buildsWith } from './accounts-scene.js';
-import { isBefore05, isInThisRun } from './builds.js';
+import { isInThisRun, LAST_RELEASE, releasedSdk } from './builds.js';
 import { contentsOf, rowsOf } from './contents.js';
 import { COMMITS, committedRows, conflictsOf, homeRows, storedContents } from './expected.js';
-import { testWithProgramOf } from './old-programs.js';
 import { unpackFolder } from './packed-folder.js';
 import type { StoredSite } from './released.page.js';
 import { startCluster, startNode, type Servers } from './servers.js';
 import { writeDatabase } from './stored-database.js';
 
 type Replica = sdk.Replica<typeof app>;
+type Sdk = typeof sdk & { readonly app: typeof app };
 
 const WAIT = { timeout: 20_000, interval: 20 };
 const ALL = ['ann', 'bob', 'cem'];
@@ -152,9 +152,10 @@ describe.each(buildsWith('node.gz').filter(isInThisRun))('the data that build %s
     expect(home.committed).toEqual(homeRows('cem'));
   });
 
-  testWithProgramOf(build, 'a client of that build sends its updates to a new server, and learns their outcomes', async () => {
-    // reason: the module has the SDK of that build, and the app.
-    const released = await import(stored('client.mjs')) as typeof sdk & { readonly app: typeof app };
+  if (build !== LAST_RELEASE) return;
+
+  test('a client of that build sends its updates to a new server, and learns their outcomes', async () => {
+    const released = await releasedSdk<Sdk>();
     const { urls } = await node();
     fileStore();
     const replica = await released.openReplica({
@@ -172,9 +173,8 @@ describe.each(buildsWith('node.gz').filter(isInThisRun))('the data that build %s
     expect(await rowsAt(urls, 'team')).toEqual(committedRows(['ann', 'bob'], ['cem']));
   });
 
-  testWithProgramOf(build, 'a client of that build follows a busy space over one link', async () => {
-    // reason: the module has the SDK of that build, and the app.
-    const released = await import(stored('client.mjs')) as typeof sdk & { readonly app: typeof app };
+  test('a client of that build follows a busy space over one link', async () => {
+    const released = await releasedSdk<Sdk>();
     const { urls } = await node();
     const transport = released.server(urls, { token: 'dev:cem' });
     const welcomes: string[] = [];
@@ -201,21 +201,17 @@ describe.each(buildsWith('node.gz').filter(isInThisRun))('the data that build %s
     for (let hour = 0; hour < 20; hour++) await author.book(written, { id: `gus-${hour}`, hour }).until('committed');
     await expect.poll(() => rowsOf(read, 'committed'), WAIT).toHaveLength(20);
     // It would have ended the link at a frame that it cannot read.
-    expect(welcomes.map((frame) => frame.includes('quiet'))).toEqual([!isBefore05(build)]);
+    expect(welcomes.map((frame) => frame.includes('quiet'))).toEqual([true]);
   });
 
-  testWithProgramOf(build, 'a client of that build opens a store that today\'s code has changed, and sends everything', async () => {
+  test('a client of that build opens a store that today\'s code has changed, and sends everything', async () => {
     const { urls } = await node();
     const today = await open('cem', fileStore());
     const written = (await Author.open('cem', today)).book(await today.open('team'), { id: 'cem-7', hour: 20 });
     await written.until('saved');
     await today.close();
-    const files = readdirSync(join(folder, 'replica'), { recursive: true, withFileTypes: true })
-      .filter((entry) => entry.isFile()).map(({ parentPath, name }) => readFileSync(join(parentPath, name), 'utf8'));
-    expect(files.join(''), 'that build does not know this record').toContain('page-ends');
 
-    // reason: the module has the SDK of that build, and the app.
-    const released = await import(stored('client.mjs')) as typeof sdk & { readonly app: typeof app };
+    const released = await releasedSdk<Sdk>();
     const replica = await released.openReplica({
       app: released.app, storage: released.file(join(folder, 'replica')),
       sync: [released.server(urls, { token: 'dev:cem' })],
@@ -225,7 +221,7 @@ describe.each(buildsWith('node.gz').filter(isInThisRun))('the data that build %s
     expect(await rowsAt(urls, 'team')).toHaveLength(committedRows(['ann', 'bob'], ['cem']).length + 1);
   });
 
-  testWithProgramOf(build, 'a store goes on with peers(), and a client of that build goes on with it afterwards', async () => {
+  test('a store goes on with peers(), and a client of that build goes on with it without peers()', async () => {
     unpackFolder(stored('node.gz'), join(folder, 'node'));
     const file = join(folder, 'peers.json');
     addPeersKey(file);
@@ -241,9 +237,8 @@ describe.each(buildsWith('node.gz').filter(isInThisRun))('the data that build %s
     await (await Author.open('cem', today)).book(await today.open('team'), { id: 'cem-7', hour: 20 }).until('saved');
     await today.close();
 
-    // The store has an id that was made from a key now, and that build cannot prove it.
-    // reason: the module has the SDK of that build, and the app.
-    const released = await import(stored('client.mjs')) as typeof sdk & { readonly app: typeof app };
+    // The store's id was made from a key now, and a replica without that key cannot prove it.
+    const released = await releasedSdk<Sdk>();
     const replica = await released.openReplica({
       app: released.app, storage: released.file(join(folder, 'replica')),
       sync: [released.server(urls, { token: 'dev:cem' })],
@@ -253,9 +248,8 @@ describe.each(buildsWith('node.gz').filter(isInThisRun))('the data that build %s
     expect(await rowsAt(urls, 'team')).toHaveLength(committedRows(['ann', 'bob'], ['cem']).length + 1);
   });
 
-  testWithProgramOf(build, 'a client of that build shows what a backend wrote to several spaces at once, and goes on', async () => {
-    // reason: the module has the SDK of that build, and the app.
-    const released = await import(stored('client.mjs')) as typeof sdk & { readonly app: typeof app };
+  test('a client of that build shows what a backend wrote to several spaces at once, and goes on', async () => {
+    const released = await releasedSdk<Sdk>();
     unpackFolder(stored('node.gz'), join(folder, 'node'));
     const { urls } = await running(startNode(join(folder, 'node'), { keptEntriesMax: 8 }));
     const client = async (storage: sdk.Storage, offline = false): Promise<Replica> => {
@@ -295,9 +289,8 @@ describe.each(buildsWith('node.gz').filter(isInThisRun))('the data that build %s
     expect(await titleIn(again, 'zoo')).toBe(row.title);
   });
 
-  testWithProgramOf(build, 'a client of that build can receive all rows at once, and goes on', async () => {
-    // reason: the module has the SDK of that build, and the app.
-    const released = await import(stored('client.mjs')) as typeof sdk & { readonly app: typeof app };
+  test('a client of that build can receive all rows at once, and goes on', async () => {
+    const released = await releasedSdk<Sdk>();
     const { urls } = await running(startNode(join(folder, 'node'), { keptEntriesMax: 8 }));
     const storage = released.file(join(folder, 'replica'));
     const sync = [released.server(urls, { token: 'dev:cem' })];

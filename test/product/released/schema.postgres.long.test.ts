@@ -48,7 +48,7 @@ describe.each(buildsWithOffice)('the schema that build %s stored:', (build) => {
     await expect.poll(() => notesAt(dan), WAIT).toEqual(['ann', 'stored', 'unfed']);
   });
 
-  test('the rows, the past and the id of transact are there, and a client of that build goes on', async () => {
+  test('the rows, the past and the id of transact are there, and a client of the last release goes on', async () => {
     const scene = new Scene(build);
     const folder = scene.unpack('postgres.gz');
     const { urls } = await scene.running(startOnDatabase(await databaseWith(folder, 'accounts'), 'accounts', ACCOUNTS_SERVER));

@@ -6,9 +6,8 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { query } from '../../../packages/server/src/engine/postgres/testing/postgres-server.js';
 import { SharedPostgres } from '../../../packages/server/src/engine/postgres/testing/shared-postgres.js';
 import { buildsWith, Scene, WAIT } from './accounts-scene.js';
-import { isBefore07 } from './builds.js';
+import { isBefore, LAST_RELEASE, releasedSdk } from './builds.js';
 import { confirmReplacement } from './dump.js';
-import { casesFor } from './old-programs.js';
 import { startNode } from './servers.js';
 import { copiesOf, SHOP_SERVER, signIn, today } from './shop.js';
 import { SHOP_MIRROR } from './shop-app.js';
@@ -21,19 +20,21 @@ beforeAll(async () => void (postgres = await SharedPostgres.join()));
 afterAll(() => postgres.close());
 
 describe.each(buildsWith('shop.gz'))('the mirror that build %s has left with unread notes catches up', (build) => {
-  test.each(casesFor(build, [
+  test.each([
     ['with today\'s backend', { isReleased: false, isInstalledAgain: false }],
     ['with today\'s backend, after today\'s SQL has run', { isReleased: false, isInstalledAgain: true }],
-    ['with the backend of that build', { isReleased: true, isInstalledAgain: false }],
-    ['with the backend of that build, after today\'s SQL has run', { isReleased: true, isInstalledAgain: true }],
-  ]))('%s', async (_, { isReleased, isInstalledAgain }) => {
+    ...(build === LAST_RELEASE ? [
+      ['with the backend of that build', { isReleased: true, isInstalledAgain: false }],
+      ['with the backend of that build, after today\'s SQL has run', { isReleased: true, isInstalledAgain: true }],
+    ] as const : []),
+  ] as const)('%s', async (_, { isReleased, isInstalledAgain }) => {
     const scene = new Scene(build);
     const folder = scene.unpack('shop.gz');
     const url = await postgres.createDatabase();
     await query(url, readFileSync(join(folder, 'dump.sql'), 'utf8'));
     const pool = new pg.Pool({ connectionString: url });
     scene.atEnd(() => pool.end());
-    const of = isReleased ? await import(scene.stored('client.mjs')) as typeof today : today;
+    const of = isReleased ? await releasedSdk<typeof today>() : today;
     if (isInstalledAgain) await pool.query(today.mirrorSql(SHOP_MIRROR));
     const status = () => of.mirrorStatus(pool, SHOP_MIRROR.name);
     const isTold = !isReleased && !isInstalledAgain && WITH_SEQUENCE.includes(build);
@@ -53,7 +54,7 @@ describe.each(buildsWith('shop.gz'))('the mirror that build %s has left with unr
       stop.abort();
       await running;
     });
-    if (!isBefore07(build)) await confirmReplacement(pool, SHOP_MIRROR.name);
+    if (!isBefore('0.7.0', build)) await confirmReplacement(pool, SHOP_MIRROR.name);
     await expect.poll(() => copiesOf(backend, pool), WAIT).toEqual([
       'shop/north 1 long nail', 'shop/north 4 file', 'shop/south 2 saw',
       // Today's backend adopts the row as the team has left it.

@@ -1,13 +1,13 @@
-/** Today's client works with the server of a released build. */
+/** Today's client works with the server of the last release. */
 import { expect, test, vi } from 'vitest';
 import { Nodes } from '../../servers/cluster/nodes.js';
-import { buildsWith, Scene, WAIT } from './accounts-scene.js';
-import { runsProgramsOf } from './builds.js';
+import { Scene, WAIT } from './accounts-scene.js';
+import { releasedProgram } from './builds.js';
 import { keptOrders, ordersOn, SITES, today } from './yard.js';
 
-test.each(buildsWith('yard.json').filter(runsProgramsOf))('a server of build %s keeps the ids of updates that were made in several spaces in one millisecond', async (build) => {
-  const scene = new Scene(build);
-  const nodes = await Nodes.start({ folder: scene.folder, ...scene.releasedProgram('yard'), count: 1, isAlone: true, readyMs: WAIT.timeout });
+test('a server of the last release keeps the ids of updates that were made in several spaces in one millisecond', async () => {
+  const scene = new Scene();
+  const nodes = await Nodes.start({ folder: scene.folder, ...releasedProgram(scene.folder, 'yard'), count: 1, isAlone: true, readyMs: WAIT.timeout });
   scene.atEnd(() => nodes.stop());
   const ann = await scene.running(today.openReplica({
     app: today.yard, storage: today.memory(), offline: true, sync: [today.server(nodes.urls, { token: 'dev:ann' })],
@@ -25,9 +25,9 @@ test.each(buildsWith('yard.json').filter(runsProgramsOf))('a server of build %s 
   expect(await ordersOn(ann)).toEqual(shown);
 });
 
-test.each(buildsWith('yard.json').filter(runsProgramsOf))('spaces are kept offline with a server of build %s', async (build) => {
-  const scene = new Scene(build);
-  const nodes = await Nodes.start({ folder: scene.folder, ...scene.releasedProgram('yard'), count: 1, isAlone: true, readyMs: WAIT.timeout });
+test('spaces are kept offline with a server of the last release', async () => {
+  const scene = new Scene();
+  const nodes = await Nodes.start({ folder: scene.folder, ...releasedProgram(scene.folder, 'yard'), count: 1, isAlone: true, readyMs: WAIT.timeout });
   scene.atEnd(() => nodes.stop());
   const as = (user: string) => scene.running(today.openReplica({
     app: today.yard, storage: today.memory(), sync: [today.server(nodes.urls, { token: `dev:${user}` })],

@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { buildsWith, Scene, WAIT } from './accounts-scene.js';
-import { casesFor, testWithProgramOf } from './old-programs.js';
+import { clientsFor, LAST_RELEASE, releasedSdk } from './builds.js';
 import { startNode } from './servers.js';
 import {
   ARCHIVE, DEPOT, imageOf, keptOrders, MANUAL, orderByCall, ordersOn, pageWith, sendOrders, signIn, today, YARD_SERVER,
@@ -26,12 +26,10 @@ describe.each(buildsWith('yard.json'))('the yard that build %s stored:', (build)
     return { scene, facts, folder, urls, as, bobsDevice };
   }
 
-  test.each(casesFor(build, [
-    ['today\'s client', false], ['a client of that build', true],
-  ]))('pending updates keep their random ids and the keys of their jobs if %s sends them', async (_, isReleased) => {
-    const { scene, facts: { orders, jobKeys }, bobsDevice } = await withServer();
+  test.each(clientsFor(build))('pending updates keep their random ids and the keys of their jobs if %s sends them', async (_, isReleased) => {
+    const { facts: { orders, jobKeys }, bobsDevice } = await withServer();
     expect([orders.map(({ isUrgent }) => isUrgent), jobKeys.length]).toEqual([[true, true], 2]);
-    const bob = await bobsDevice(isReleased ? await import(scene.stored('client.mjs')) as typeof today : today);
+    const bob = await bobsDevice(isReleased ? await releasedSdk<typeof today>() : today);
     expect(await ordersOn(bob)).toEqual(orders);
     expect(await sendOrders(bob)).toEqual({ orders, jobKeys });
   });
@@ -62,18 +60,20 @@ describe.each(buildsWith('yard.json'))('the yard that build %s stored:', (build)
     expect(Buffer.from(await image.arrayBuffer())).toEqual(imageOf(ARCHIVE));
   });
 
-  testWithProgramOf(build, 'a client of that build keeps spaces offline', async () => {
-    const { scene, as } = await withServer();
-    const of = await import(scene.stored('client.mjs')) as typeof today;
-    const [ann, cem] = [await as('ann'), await as('cem', { of })];
-    expect(await keptOrders(ann, cem, of)).toEqual(['nails', 'nails', 'planks', 'planks']);
-  });
-
   test('a plain text has the image that it mentions', async () => {
     const { facts: { images }, as } = await withServer();
     const manual = await (await as('cem')).open(MANUAL);
     expect(await manual.read((tx) => today.textOf(tx.body, 'page'), PATIENT)).toBe(pageWith(images.manual));
     const image = await today.files(manual).blob(images.manual, PATIENT);
     expect(Buffer.from(await image.arrayBuffer())).toEqual(imageOf(MANUAL));
+  });
+
+  if (build !== LAST_RELEASE) return;
+
+  test('a client of that build keeps spaces offline', async () => {
+    const { as } = await withServer();
+    const of = await releasedSdk<typeof today>();
+    const [ann, cem] = [await as('ann'), await as('cem', { of })];
+    expect(await keptOrders(ann, cem, of)).toEqual(['nails', 'nails', 'planks', 'planks']);
   });
 });

@@ -1,20 +1,17 @@
-import { join } from 'node:path';
 import type * as sdk from '@oxbow/sdk/node';
 import { expect, onTestFinished, test } from 'vitest';
 import { PostgresServer } from '../../../packages/server/src/engine/postgres/testing/postgres-server.js';
 import { FIRST_EUROS } from '../cluster/account-app.js';
 import { bundledApp } from '../cluster/bundled-app.js';
 import { Nodes } from '../cluster/nodes.js';
-import { buildsWithAccounts, Scene, settled } from '../../product/released/accounts-scene.js';
+import { Scene, settled } from '../../product/released/accounts-scene.js';
 import { bundledAccounts } from '../../product/released/accounts-servers.js';
 import type { app } from '../../product/released/app.js';
 import { Author } from '../../product/released/author.js';
-import { builds } from '../../product/released/builds.js';
+import { releasedSdk } from '../../product/released/builds.js';
 import { rowsOf } from '../../product/released/contents.js';
 import { balancesAfter, balancesAt, COMMITTED, EARNED, fill, grant, make, WAITING } from '../../product/released/payments.js';
 import { Accounts, forThisTest, PATIENT, startDatabase, temporaryFolder } from './accounts.js';
-
-const RELEASED = join(import.meta.dirname, '../../product/released');
 
 test('20 nodes start at once on an empty database, share the partitions evenly, and commit', async () => {
   const database = await forThisTest(PostgresServer.start({ settings: { max_connections: 200 } }));
@@ -55,12 +52,12 @@ test.for(['SIGTERM', 'SIGKILL'] as const)('commits go on in all spaces after one
   }
 });
 
-test.each(builds)('clients of build %s sync through different nodes, also after one of them has stopped', async (build) => {
+test('clients of the last release sync through different nodes, also after one of them has stopped', async () => {
   const { url } = await startDatabase();
   const folder = temporaryFolder();
   const nodes = await Nodes.start({ folder, app: await bundledApp(folder, 'booking-app'), count: 2, engine: url });
   onTestFinished(() => nodes.stop());
-  const old = await import(join(RELEASED, build, 'client.mjs')) as typeof sdk & { readonly app: typeof app };
+  const old = await releasedSdk<typeof sdk & { readonly app: typeof app }>();
   const open = (user: string, urls: readonly string[]) => forThisTest(old.openReplica({
     app: old.app, storage: old.memory(), sync: [old.server(urls, { token: `dev:${user}`, preferFirst: true })],
   }));
@@ -76,9 +73,9 @@ test.each(builds)('clients of build %s sync through different nodes, also after 
   await bookEverywhere(2);
 });
 
-test.each(buildsWithAccounts)('a client of build %s writes to spaces on several nodes, and reads their past', async (build) => {
+test('a client of the last release writes to spaces on several nodes, and reads their past', async () => {
   const { url } = await startDatabase();
-  const scene = new Scene(build);
+  const scene = new Scene();
   const nodes = await Nodes.start({
     folder: scene.folder, app: await bundledAccounts(scene.folder), count: 2, engine: url, flags: ['--history', '1d'],
   });

@@ -3,13 +3,12 @@
  */
 import { cpSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { feed, liveReport } from '@oxbow/sdk/backend';
 import * as sdk from '@oxbow/sdk/node';
 import { fetchQuery } from '@oxbow/sdk/queries';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { app as releasedApp } from '../../product/released/app.js';
-import { builds, isBefore06, isInThisRun, runsProgramsOf } from '../../product/released/builds.js';
+import { releasedSdk } from '../../product/released/builds.js';
 import { PATIENT, Stage } from '../../shared/stage/stage.js';
 import { add, app, lostIn, notesIn, untilStalled } from './app.js';
 
@@ -101,10 +100,8 @@ describe('on an old copy', () => {
     expect(counts).toEqual([2, 1]);
   });
 
-  test.each(builds.filter(isInThisRun).filter(runsProgramsOf))('a client of build %s stalls while it has more commits, as on an empty folder', async (build) => {
-    const client = pathToFileURL(join(import.meta.dirname, '../../product/released', build, 'client.mjs')).href;
-    // reason: the module has the SDK of that build, and the app.
-    const old = await import(client) as typeof sdk & { readonly app: typeof releasedApp };
+  test('a client of the last release stalls while it has more commits, as on an empty folder', async () => {
+    const old = await releasedSdk<typeof sdk & { readonly app: typeof releasedApp }>();
     const stage = await Stage.start(releasedApp, { server: { dev: false } });
     const copy = await stage.copyData();
     const device = await old.openReplica({
@@ -120,10 +117,9 @@ describe('on an old copy', () => {
       await untilStalled(team);
     }
     await stage.accept('--recover');
-    // Only clients from 0.6 on send their lost commits again.
     const { health } = await (await stage.device('bob')).open('team');
     await expect.poll(() => [health.csn, team.conflicts.map(({ outcome }) => outcome.kind)], PATIENT)
-      .toEqual(isBefore06(build) ? [0, ['rolled-back']] : [1, []]);
+      .toEqual([1, []]);
   });
 });
 

@@ -1,13 +1,12 @@
 /**
  * What the fallback to HTTP costs a new device that loads a space. On a good network, each batch
  * costs a round trip. On a weak one that allows sockets, HTTP must not get in their way, so the
- * client is compared with that of version 0.8, which has no fallback.
+ * client is compared with one whose fallback is turned off.
  */
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { pathToFileURL } from 'node:url';
-import * as today from '@oxbow/sdk/node';
+import { memory, openReplica, server } from '@oxbow/sdk/node';
 import { Nodes } from '../../servers/cluster/nodes.js';
 import { BadLink, type LinkQuality } from '../stage/bad-link.js';
 import { WebProxy } from '../stage/web-proxy.js';
@@ -17,7 +16,6 @@ import { newItem } from './items.js';
 import { scratch } from './own-server.js';
 import { median } from './statistics.js';
 
-type Sdk = Pick<typeof today, 'memory' | 'openReplica' | 'server'>;
 type Figures = Record<string, number>;
 
 const SPACE = 'items';
@@ -29,13 +27,10 @@ const WEAK: Record<string, LinkQuality> = {
   late: { roundTripMs: 2_000, bytesPerSecond: 25_000 },
   both: { roundTripMs: 2_000, bytesPerSecond: 25_000, cutEveryMs: 20_000 },
 };
-const CLIENT_08 = pathToFileURL(join(scratch, '../../test/product/released/a6fa1693/client.mjs')).href;
 
 export async function measureFirstLoad({ isQuick }: { readonly isQuick: boolean }): Promise<Figures> {
   const rows = isQuick ? ROWS_IN_UPDATE : 5_000;
   const rounds = isQuick ? 1 : 3;
-  // reason: the released client has these functions too.
-  const released = await import(CLIENT_08) as Sdk;
   mkdirSync(scratch, { recursive: true });
   const folder = mkdtempSync(join(scratch, 'first-load-'));
   const nodes = await Nodes.start({ folder, app: await bundle('bench-app.ts', scratch), count: 1, isAlone: true });
@@ -55,8 +50,8 @@ export async function measureFirstLoad({ isQuick }: { readonly isQuick: boolean 
     const loads: Promise<void>[] = [];
     for (let round = 0; round < rounds; round++) {
       for (const [network, quality] of Object.entries(WEAK)) {
-        for (const [version, sdk] of Object.entries({ today, released })) {
-          loads.push(load(sdk, url, quality, rows).then((figures) => note(`${network}.${version}`, figures)));
+        for (const way of ['fallback', 'socket'] as const) {
+          loads.push(load(url, quality, rows, way === 'socket').then((figures) => note(`${network}.${way}`, figures)));
         }
       }
       await sleep(2_000);
@@ -69,12 +64,13 @@ export async function measureFirstLoad({ isQuick }: { readonly isQuick: boolean 
   }
 }
 
-function device({ openReplica, memory, server }: Sdk, url: string) {
-  return openReplica({ app, user: 'ann', storage: memory(), sync: [server(url, { token: 'dev:ann' })], dev: false });
+function device(url: string, websocketOnly = false) {
+  const sync = [server(url, { token: 'dev:ann', websocketOnly })];
+  return openReplica({ app, user: 'ann', storage: memory(), sync, dev: false });
 }
 
 async function fill(url: string, rows: number): Promise<void> {
-  const replica = await device(today, url);
+  const replica = await device(url);
   try {
     const space = await replica.open(SPACE);
     for (let count = 0; count < rows; count += ROWS_IN_UPDATE) {
@@ -91,17 +87,17 @@ async function loadOnGoodNetwork(url: string, way: 'websocket' | 'http' | 'small
   if (way === 'websocket') proxy.sockets = 'passed';
   if (way === 'small') proxy.rewrite = (address) => address.replace(/(batch=\d+)-\d+/, `$1-${32 * 1024}`);
   try {
-    const figures = await load(today, proxy.url, GOOD, rows);
+    const figures = await load(proxy.url, GOOD, rows);
     return { ...figures, polls: proxy.requests.filter((address) => address.includes('step=down')).length };
   } finally {
     await proxy.close();
   }
 }
 
-async function load(sdk: Sdk, url: string, quality: LinkQuality, rows: number): Promise<Figures> {
+async function load(url: string, quality: LinkQuality, rows: number, websocketOnly = false): Promise<Figures> {
   const link = await BadLink.to(url, quality);
   const startMs = performance.now();
-  const replica = await device(sdk, link.url);
+  const replica = await device(link.url, websocketOnly);
   try {
     const count = (await replica.open(SPACE)).live((tx) => tx.item.scan().count());
     await new Promise<void>((resolve) => {

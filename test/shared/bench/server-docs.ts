@@ -163,7 +163,7 @@ export const TABLES = {
     ...([
       ['round trips of 0.6 s, cut every 10 s', 'breaking'], ['round trips of 2 s', 'late'], ['round trips of 2 s, cut every 20 s', 'both'],
     ] as const).map(([title, network]): [string, ...Cell[]] =>
-      [title, `${network}.today.s`, `${network}.released.s`, [`${network}.today.s`, `${network}.released.s`]]),
+      [title, `${network}.fallback.s`, `${network}.socket.s`, [`${network}.fallback.s`, `${network}.socket.s`]]),
   ]],
   storm: [[
     ['devices that arrive at once', 'until all are in sync, s', 'processor time for each, ms', 'health check, ms', 'heap, MB'],

@@ -1,11 +1,11 @@
 /**
  * `npm run bench -- signatures` measures what it costs a device with `peers()` to save the signed
- * commits. Version 0.6, which does not save them while it is online, takes turns with this build.
+ * commits. It takes turns with a device without `peers()`, which gets no signatures.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import * as sdk from '@oxbow/sdk/node';
+import { defineApp, file, keysFile, mutation, openReplica, server, table, unchecked } from '@oxbow/sdk/node';
 import { peers } from '@oxbow/sdk/peers';
 import type { Storage, StoreOp } from '../../../packages/sdk/src/drivers/storage/storage.js';
 import { addPeersKey } from '../../../packages/server/src/drivers/peers/peers-file.js';
@@ -15,22 +15,18 @@ import { median } from './statistics.js';
 
 const RUNS = 5;
 const COMMITS = 1_000;
-const today = { ...sdk, peers };
-type Build = typeof today;
 type Note = { readonly id: number; readonly text: string };
 
-const appOf = ({ defineApp, mutation, table, unchecked }: Build) => defineApp({
+const app = defineApp({
   name: 'signatures', version: 1, tables: { note: table<Note>()({ key: 'id' }) },
   mutations: { set: mutation({ args: unchecked<Note>(), apply: (tx, note) => tx.note.put(note) }) },
 });
 
 export async function measureSignatures({ quick }: { readonly quick?: boolean | undefined }): Promise<Record<string, number>> {
-  // reason: the module has the SDK of that build.
-  const released = await import(join(import.meta.dirname, '../../product/released/1de86d7b/client.mjs')) as Build;
   const samples = new Map<string, number[]>();
   for (let run = 0; run < (quick ? 1 : RUNS); run++) {
-    for (const [name, build] of Object.entries({ saved: today, unsaved: released })) {
-      for (const [figure, value] of Object.entries(await measure(build))) {
+    for (const name of ['signed', 'plain']) {
+      for (const [figure, value] of Object.entries(await measure(name === 'signed'))) {
         samples.set(`${name}.${figure}`, [...samples.get(`${name}.${figure}`) ?? [], value]);
       }
     }
@@ -38,20 +34,20 @@ export async function measureSignatures({ quick }: { readonly quick?: boolean | 
   return Object.fromEntries([...samples].map(([name, values]) => [name, median(values)]));
 }
 
-async function measure(build: Build): Promise<Record<string, number>> {
+async function measure(withPeers: boolean): Promise<Record<string, number>> {
   const folder = mkdtempSync(join(tmpdir(), 'oxbow-signatures-'));
-  const file = join(folder, 'peers.json');
-  addPeersKey(file);
-  const server = createServer({
-    app: appOf(today), data: join(folder, 'data'), port: 0, auth: { devAuth: true }, peers: { file }, logger: silentLogger,
+  const peersFile = join(folder, 'peers.json');
+  addPeersKey(peersFile);
+  const node = createServer({
+    app, data: join(folder, 'data'), port: 0, auth: { devAuth: true }, peers: { file: peersFile }, logger: silentLogger,
   });
-  const { url } = await server.listen();
+  const { url } = await node.listen();
   const writes: (readonly StoreOp[])[] = [];
-  const start = () => build.openReplica({
-    app: appOf(build), dev: false, storage: watched(build.file(join(folder, 'store')), writes),
+  const start = () => openReplica({
+    app, dev: false, storage: watched(file(join(folder, 'store')), writes),
     sync: [
-      build.server(url, { token: 'dev:ann' }),
-      build.peers({ keys: build.keysFile(join(folder, 'keys')), connection: () => new Wires().connection('ann') }),
+      server(url, { token: 'dev:ann' }),
+      ...(withPeers ? [peers({ keys: keysFile(join(folder, 'keys')), connection: () => new Wires().connection('ann') })] : []),
     ],
   });
   try {
@@ -71,7 +67,7 @@ async function measure(build: Build): Promise<Record<string, number>> {
       stored_kib: sum(new Map(sizes)) / 1024, processor_ms_per_commit: commitsMs / COMMITS, open_processor_ms: openMs,
     };
   } finally {
-    await server.close();
+    await node.close();
     rmSync(folder, { recursive: true });
   }
 }

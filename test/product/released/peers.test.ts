@@ -1,8 +1,5 @@
-/**
- * Released peers beside those of today. Version 0.2 knows neither snapshots nor the stage `shared`,
- * and 0.10 doesn't know `context.seen`.
- */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+/** Peers of the last release beside those of today. */
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as sdk from '@oxbow/sdk/node';
@@ -13,12 +10,13 @@ import { Nodes } from '../../servers/cluster/nodes.js';
 import { Wires } from '../../features/groups/wires.js';
 import { app } from './app.js';
 import { Author } from './author.js';
+import { releasedProgram, releasedSdk } from './builds.js';
 import { startNode } from './servers.js';
 
 const WAIT = { timeout: 60_000, interval: 20 };
 const today = { ...sdk, peers, app };
 
-test('a peer of version 0.2 keeps its link through confirmations and a snapshot', async () => {
+test('a peer of the last release exchanges and confirms updates, and takes part in a snapshot', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'oxbow-released-peers-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const file = join(folder, 'peers.json');
@@ -42,33 +40,34 @@ test('a peer of version 0.2 keeps its link through confirmations and a snapshot'
     const book = (hour: number) => author.book(team, { id: `${user}-${hour}`, hour });
     return { peers: replica.peers, book, count: () => team.query((tx) => tx.booking.all().length) };
   };
-  // reason: the module has the SDK of that build, and the app.
-  const released = await import(join(import.meta.dirname, '4166b556/client.mjs')) as typeof today;
+  const released = await releasedSdk<typeof today>();
   const [ann, bob] = [await open(today, 'ann'), await open(released, 'bob')];
   await ann.peers.connect(await bob.peers.answer(await ann.peers.invite()));
   await node.close();
 
   const receipt = ann.book(9);
-  bob.book(10);
+  const bobsReceipt = bob.book(10);
   await expect.poll(() => [ann.count(), bob.count()], WAIT).toEqual([2, 2]);
-  const { devices, missing } = await ann.peers.snapshot({ timeoutMs: 30_000 });
-  expect([devices, missing]).toMatchObject([[{ user: 'ann', onlyCount: 2 }], [{ user: 'bob', why: 'outdated' }]]);
+  await Promise.all([receipt.until('shared'), bobsReceipt.until('shared')]);
+  for (const device of [ann, bob]) {
+    const { devices, missing } = await device.peers.snapshot({ timeoutMs: 30_000 });
+    expect(devices.map(({ user }) => user).sort()).toEqual(['ann', 'bob']);
+    expect(missing).toEqual([]);
+  }
 
   ann.book(11);
   bob.book(12);
   await expect.poll(() => [ann.count(), bob.count()], WAIT).toEqual([4, 4]);
-  expect([receipt.stage, reports.filter((code) => code.includes('message'))]).toEqual(['saved', []]);
+  expect(reports.filter((code) => code.includes('message'))).toEqual([]);
 }, 240_000);
 
-test('a signed update with `context.seen` passes through a peer and a server of 0.10', async () => {
+test('a signed update with `context.seen` passes through a peer and a server of the last release', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'oxbow-released-peers-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  const [keysFile, appFile] = [join(folder, 'peers.json'), join(folder, 'released-app.mjs')];
-  const client = join(import.meta.dirname, '54f7f68c/client.mjs');
+  const keysFile = join(folder, 'peers.json');
   addPeersKey(keysFile);
-  writeFileSync(appFile, `export { app as default } from ${JSON.stringify(client)};`);
   const nodes = await Nodes.start({
-    folder, app: appFile, command: join(import.meta.dirname, '54f7f68c/server.mjs'),
+    folder, ...releasedProgram(folder, 'app'),
     count: 1, isAlone: true, flags: ['--peers', keysFile],
   });
   onTestFinished(() => nodes.stop());
@@ -103,7 +102,7 @@ test('a signed update with `context.seen` passes through a peer and a server of 
   const ann = await open(today, 'ann');
   const bob = await open(today, 'bob');
   const reader = await open(today, 'reader');
-  const carrier = await open(await import(client), 'carrier');
+  const carrier = await open(await releasedSdk(), 'carrier');
   await nodes.signal(0, 'SIGTERM');
   await connect(ann, bob);
   ann.book(9);
