@@ -1,8 +1,8 @@
 // npm run release -- VERSION: sets the version and commits it, writes the fixtures with which later
-// builds prove that they can open this version's data, and packs the packages. It publishes nothing,
-// and starts only after a clean sweep of the simulation.
+// builds prove that they can open this version's data and work beside its programs, and packs the
+// packages. It publishes nothing, and starts only after a clean sweep of the simulation.
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -13,6 +13,9 @@ const NAMING_THE_VERSION = [
   'packages/sdk/src/protocol/data/version.ts', 'deploy/helm/oxbow/Chart.yaml', 'docs/start/installing.md',
 ];
 const PACKED = '.tmp/release';
+const RELEASED = 'test/product/released';
+/** What `npm run fixtures` writes besides data. */
+export const PROGRAMS = ['client.mjs', 'page.js', 'server.mjs', 'state-worker.js'];
 const SWEEP = { seeds: 10_000, seedsPerWorld: 50 };
 
 /** @type {(...args: string[]) => string} */
@@ -85,6 +88,22 @@ export function requireCleanSweep(folder, commit) {
   }
 }
 
+/**
+ * Makes the build the last release for the tests, and deletes the programs of the earlier ones,
+ * except for the sample of a release that is too old. All stored data stays.
+ * @param {string} folder has releases.json, and a folder for each build
+ * @param {string} version
+ * @param {string} build
+ */
+export function addRelease(folder, version, build) {
+  const file = join(folder, 'releases.json');
+  const { builds, tooOld } = JSON.parse(readFileSync(file, 'utf8'));
+  writeFileSync(file, `${JSON.stringify({ builds: { ...builds, [version]: build }, tooOld }, undefined, 2)}\n`);
+  for (const earlier of Object.values(builds).filter((one) => one !== tooOld)) {
+    for (const program of PROGRAMS) rmSync(join(folder, earlier, program), { force: true });
+  }
+}
+
 /** @param {string} version */
 async function release(version) {
   if (!/^\d+\.\d+\.\d+(-[\w.]+)?$/.test(version) || process.env.npm_execpath === undefined) {
@@ -92,6 +111,9 @@ async function release(version) {
   }
   if (git('status', '--porcelain') !== '') {
     throw new Error('The clone has uncommitted changes, but the fixtures are named after a commit. Commit them first.');
+  }
+  if (version in JSON.parse(readFileSync(join(root, RELEASED, 'releases.json'), 'utf8')).builds) {
+    throw new Error(`Version ${version} was released already. Choose a new one.`);
   }
   const subject = `Set the version to ${version}`;
   const swept = git('log', '-1', '--format=%s') === subject ? 'HEAD~' : 'HEAD';
@@ -108,7 +130,8 @@ async function release(version) {
   npm('pack', '--silent', '--pack-destination', PACKED, ...PUBLISHED.flatMap((place) => ['-w', place]));
 
   const commit = git('rev-parse', '--short=8', 'HEAD');
-  console.log(`The packages are in ${PACKED}, and the fixtures in test/product/released/${commit}.`);
+  addRelease(join(root, RELEASED), version, commit);
+  console.log(`The packages are in ${PACKED}, and the fixtures in ${RELEASED}/${commit}.`);
   console.log('Nothing was published. CONTRIBUTING.md lists the remaining steps under "Make a release".');
 }
 
