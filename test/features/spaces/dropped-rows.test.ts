@@ -142,4 +142,6 @@ test('the last release fetches a forgotten space again, and sends its waiting up
   await there.mutate.retitle({ id: 'b', title: 'two' }).until('committed');
   expect(there.query((tx) => tx.booking.get('b'))).toMatchObject({ title: 'two', edits: 2 });
   expect(there.conflicts).toEqual([]);
+  // It has run the mutation without its row, too.
+  expect(new Set(reports.splice(0))).toEqual(new Set(['mutation-failed']));
 });
