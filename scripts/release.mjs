@@ -132,7 +132,7 @@ async function release(version) {
   const commit = git('rev-parse', '--short=8', 'HEAD');
   addRelease(join(root, RELEASED), version, commit);
   console.log(`The packages are in ${PACKED}, and the fixtures in ${RELEASED}/${commit}.`);
-  console.log('Nothing was published. CONTRIBUTING.md lists the remaining steps under "Make a release".');
+  console.log('Nothing was published. docs/internals/releasing.md lists the remaining steps.');
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
