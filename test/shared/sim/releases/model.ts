@@ -31,9 +31,17 @@ export function meaningOf({ note, labels, ...job }: Row): Row {
   };
 }
 
-/** One of `NEW_JOBS` as this release writes it. The release's schema drops the surplus fields. */
-export const newJobIn = (version: number, job: Row): Row =>
-  ({ ...job, ...meaningOf(job), ...(version < SINCE.minutes && { effort: job['effort'] }) });
+/** One of `NEW_JOBS` as this release writes it. */
+export function newJobIn(version: number, job: Row): Row {
+  const { note, labels, ...rest } = job;
+  const { details, effort, tags } = meaningOf(job);
+  return {
+    ...rest,
+    ...(version >= SINCE.rename ? { details } : { note }),
+    ...(version >= SINCE.minutes && { effort }),
+    ...(version >= SINCE.tags ? { tags } : { labels }),
+  };
+}
 
 /** An edit that a page of this version computes from the row that it shows. */
 export function drawEdit(random: Random, version: number, shown: Row, ticket: number): Edit {
