@@ -36,7 +36,7 @@ export function mustDropNothing(
 export function mustBeSettled(schema: AnySchema, { table, input, row }: CheckedWrite): void {
   if (!hasFields(row) || !hasFields(input)) return;
   let again: Row | undefined;
-  for (const field in row) {
+  for (const field of Object.keys(row)) {
     if (sameValue(row[field], input[field])) continue;
     again ??= outputFor(schema, row);
     if (sameValue(again[field], row[field])) continue;

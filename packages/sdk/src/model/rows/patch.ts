@@ -19,7 +19,7 @@ export const REMOVE: unique symbol = Symbol.for('oxbow.remove');
 /** Returns the fields that the patch sets, where undefined means removal. Errors: `bad-row`. */
 export function changesIn(patch: object, table: string): Fields {
   const changes: Fields = { ...patch };
-  for (const field in changes) {
+  for (const field of Object.keys(changes)) {
     if (changes[field] === undefined) {
       throw new OxbowError(
         'bad-row',

@@ -11,7 +11,7 @@ function workingCopy(value: unknown): unknown {
   const prototype = unlockedPrototypeOf(value);
   if (prototype === Object.prototype) {
     const copy: Record<string, unknown> = { ...value };
-    for (const name in copy) copy[name] = workingCopy(copy[name]);
+    for (const name of Object.keys(copy)) copy[name] = workingCopy(copy[name]);
     return copy;
   }
   if (value instanceof Date && prototype === Date.prototype) return new Date(value);

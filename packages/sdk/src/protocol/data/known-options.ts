@@ -30,11 +30,10 @@ export function mustKnowOptions<T>(
   where: string, options: T, known: NoInfer<OptionNames<T>>, code?: string,
 ): void;
 export function mustKnowOptions(
-  where: string, options: Readonly<Record<string, unknown>>, known: Names, code = 'bad-argument',
+  where: string, options: unknown, known: Names, code = 'bad-argument',
 ): void {
-  if (typeof options !== 'object') return;
-  for (const name in options) {
-    const value = options[name];
+  if (typeof options !== 'object' || options === null) return;
+  for (const [name, value] of Object.entries(options)) {
     if (value === undefined) continue;
     if (Object.hasOwn(known, name)) {
       const inner = known[name];
