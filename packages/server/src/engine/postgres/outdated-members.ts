@@ -7,11 +7,11 @@
  */
 import { OxbowError } from '@oxbow/sdk/internal';
 import { HEARTBEAT_MS } from './batches.js';
-import type { Calls } from './calls.js';
-import type { Database, Look, Member, TermId } from './database.js';
+import { pauseMs, type Calls } from './calls.js';
+import type { Database, Done, Look, Member, TermId } from './database.js';
 
 export interface OutdatedMembersParts {
-  readonly database: Pick<Database, 'look' | 'closeOwn' | 'closeLent'>;
+  readonly database: Pick<Database, 'meta' | 'look' | 'closeOwn' | 'closeLent'>;
   readonly calls: Calls;
   readonly monotonicMs: () => number;
   /** Called whenever such a node has shown that it is alive. */
@@ -31,7 +31,13 @@ export function isOutdated({ version }: Member): boolean {
 export function awaitNoOutdated(parts: OutdatedMembersParts, then: () => void): void {
   const { database, calls, monotonicMs } = parts;
   const lastWrites = new Map<TermId, { readonly batch: number; readonly seenMs: number }>();
-  const look = (): void => calls.persist<Look>((done) => database.look(done), ({ members }) => {
+  // After a failover, every other call fails until `meta` has moved the node to the new primary.
+  function persist<T>(call: (done: Done<T>) => void, next: (value: T) => void, failures = 0): void {
+    const again = (): void =>
+      void calls.after(pauseMs(failures), () => persist(call, next, failures + 1));
+    calls.once<unknown>((done) => database.meta(done), () => calls.once(call, next, again), again);
+  }
+  const look = (): void => persist<Look>((done) => database.look(done), ({ members }) => {
     const outdated = members.filter(isOutdated);
     if (outdated.length === 0) return then();
     const living: Member[] = [];
@@ -50,8 +56,8 @@ export function awaitNoOutdated(parts: OutdatedMembersParts, then: () => void): 
   });
   // The first term that finds partitions without a fence frees them.
   const close = (term: TermId, batch: number): void =>
-    calls.persist<void>((done) => database.closeOwn(term, batch, done), () =>
-      calls.persist<void>((done) => database.closeLent(term, done), look));
+    persist<void>((done) => database.closeOwn(term, batch, done), () =>
+      persist<void>((done) => database.closeLent(term, done), look));
   look();
 }
 
