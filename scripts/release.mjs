@@ -2,7 +2,7 @@
 // builds prove that they can open this version's data and work beside its programs, and packs the
 // packages. It publishes nothing, and starts only after a clean sweep of the simulation.
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -95,12 +95,12 @@ export function requireCleanSweep(folder, commit) {
  * @param {string} version
  * @param {string} build
  */
-export function addRelease(folder, version, build) {
+export async function addRelease(folder, version, build) {
   const file = join(folder, 'releases.json');
   const { builds, tooOld } = JSON.parse(readFileSync(file, 'utf8'));
   writeFileSync(file, `${JSON.stringify({ builds: { ...builds, [version]: build }, tooOld }, undefined, 2)}\n`);
   for (const earlier of Object.values(builds).filter((one) => one !== tooOld)) {
-    for (const program of PROGRAMS) rmSync(join(folder, earlier, program), { force: true });
+    for (const program of PROGRAMS) await rm(join(folder, earlier, program), { force: true });
   }
 }
 
@@ -130,7 +130,7 @@ async function release(version) {
   npm('pack', '--silent', '--pack-destination', PACKED, ...PUBLISHED.flatMap((place) => ['-w', place]));
 
   const commit = git('rev-parse', '--short=8', 'HEAD');
-  addRelease(join(root, RELEASED), version, commit);
+  await addRelease(join(root, RELEASED), version, commit);
   console.log(`The packages are in ${PACKED}, and the fixtures in ${RELEASED}/${commit}.`);
   console.log('Nothing was published. docs/internals/releasing.md lists the remaining steps.');
 }

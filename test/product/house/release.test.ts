@@ -35,13 +35,13 @@ test('every released build is listed, and only the last one and the sample of a 
   expect(withPrograms(released).sort()).toEqual([LAST_RELEASE, TOO_OLD].sort());
 });
 
-test('a release becomes the last one, and the one before it keeps only its data', () => {
+test('a release becomes the last one, and the one before it keeps only its data', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'oxbow-release-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   cpSync(released, folder, { recursive: true });
   cpSync(join(folder, LAST_RELEASE), join(folder, '12345678'), { recursive: true });
 
-  addRelease(folder, '77.0.0', '12345678');
+  await addRelease(folder, '77.0.0', '12345678');
 
   const listed = JSON.parse(readFileSync(join(folder, 'releases.json'), 'utf8'));
   expect(Object.values(listed.builds)).toEqual([...builds, '12345678']);
