@@ -183,6 +183,8 @@ class Checker<A extends AppDefinition> {
     let last = ledger.seqOf(replica);
     for (const entry of updates) {
       const { seq } = entry.update.id;
+      // With its rows, a server lists only the replicas that wrote lately.
+      if (last === 0 && !entry.own) last = seq - 1;
       if (entry.own && (ids.lost ?? ids.nextProfile) !== undefined) return;
       if (seq !== last + 1) this.#fail('sequence', entry, `follows number ${last}`);
       if (replica === ids.replica && seq >= nextSeq) {
