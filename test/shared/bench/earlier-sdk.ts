@@ -1,6 +1,6 @@
 /** Lets a benchmark run the SDK of another commit beside that of this checkout. */
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, readFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Plugin } from 'esbuild';
@@ -14,9 +14,14 @@ export function sdkOf(commit: string, folder: string): Plugin {
   execFileSync('tar', ['-x'], { cwd: folder, input });
   const sdk = join(folder, 'packages/sdk');
   const { exports } = JSON.parse(readFileSync(join(sdk, 'package.json'), 'utf8'));
+  const sourceOf = (entry: string): string => join(sdk, exports[entry].types['oxbow-source']);
+  // That commit may have spread its internals over several entries.
+  const internal = join(sdk, 'all-internals.ts');
+  const internalEntries = ['./internal', './model', './protocol'].filter((entry) => entry in exports);
+  writeFileSync(internal, internalEntries.map((entry) => `export * from ${JSON.stringify(sourceOf(entry))};\n`).join(''));
   return {
     name: 'earlier SDK',
     setup: (build) => build.onResolve({ filter: /^@oxbow\/sdk($|\/)/ }, ({ path }) =>
-      ({ path: join(sdk, exports[path.replace('@oxbow/sdk', '.')].types['oxbow-source']) })),
+      ({ path: path === '@oxbow/sdk/internal' ? internal : sourceOf(path.replace('@oxbow/sdk', '.')) })),
   };
 }
