@@ -14,7 +14,7 @@ import { StoreWitness } from './drivers/storage/store-witness.js';
 import { fetchToken } from './drivers/transport/token-route.js';
 import { forgetPagesOf } from './features/pages/page-owner.js';
 import {
-  isNothing, untilCounted, untilSent, workOn, type UnsentWork,
+  isNothing, unsentWorkError, untilCounted, untilSent, workOn,
 } from './features/stored-spaces/unsent-work.js';
 import { destroyStorage } from './features/tabs/destroy-storage.js';
 import { canShare, tabs } from './features/tabs/tabs.js';
@@ -24,7 +24,7 @@ import { caught } from './host/stored-profile.js';
 import { noteSignOut } from './host/withdrawal.js';
 import { mustBeApp, sameValue, type AppDefinition } from './model/index.js';
 import { openReplica, type OpenOptions } from './open-replica.js';
-import { OxbowError } from './protocol/index.js';
+import { OxbowError, type UnsentWork } from './protocol/index.js';
 import { mustKnowOptions } from './protocol/data/known-options.js';
 import { newListeners } from './replica/primitives/listeners.js';
 import { server } from './server-transport.js';
@@ -54,11 +54,6 @@ export interface ClientOptions<A extends AppDefinition>
   readonly name?: string;
 }
 
-/** The result of `client.signOut`. If it was refused, nothing was closed or deleted. */
-export type SignOutResult =
-  | { readonly kind: 'signed-out' }
-  | ({ readonly kind: 'refused' } & UnsentWork);
-
 interface Login<A extends AppDefinition> {
   readonly user: string;
   readonly storage: Storage | Promise<Storage>;
@@ -77,6 +72,9 @@ interface Follower {
  * page in that time would otherwise download the user's data again.
  */
 const SESSION_END_MS = 5_000;
+
+/** For a replica that the app never got, or has closed itself. Its store is left as it is. */
+const QUIETLY = { discard: true };
 
 /** The Back button takes a page from the browser's HTTP cache, without asking the server. */
 const isFromHistory = (): boolean =>
@@ -168,20 +166,23 @@ export class Client<A extends AppDefinition> {
    * Closes the user's replica in all tabs, and deletes their data from this device. It works
    * offline, and doesn't end the session in your login system, so do that afterwards.
    *
-   * If work would be lost, the result is `refused` and says how much, unless you pass `discard`.
-   * A replica that is online first gets up to three seconds to send that work.
+   * If work would be lost, it closes and deletes nothing, and rejects with `unsent-work`, whose
+   * `work` says how much. A replica that is online first gets up to three seconds to send that
+   * work. Pass `discard` to give it up.
    *
-   * Errors: those of `destroyStorage`. The replica is closed by then, and you can try again.
+   * Other errors: those of `destroyStorage`. The replica is closed by then, and you can try again.
    *
    * @example
    * ```ts
-   * const result = await client.signOut(user);
-   * if (result.kind === 'refused' && confirm('Lose your unsent changes?')) {
-   *   await client.signOut(user, { discard: true });
+   * try {
+   *   await client.signOut(user);
+   * } catch (error) {
+   *   if (!(error instanceof OxbowError) || error.code !== 'unsent-work') throw error;
+   *   if (confirm('Lose your unsent changes?')) await client.signOut(user, { discard: true });
    * }
    * ```
    */
-  signOut(user: string, options: { readonly discard?: boolean } = {}): Promise<SignOutResult> {
+  signOut(user: string, options: { readonly discard?: boolean } = {}): Promise<void> {
     return this.#inTurn(async () => {
       mustKnowOptions('client.signOut', options, { discard: true });
       const login = this.#login?.user === user ? this.#login : undefined;
@@ -193,8 +194,8 @@ export class Client<A extends AppDefinition> {
         // Nothing may be awaited between this count and closing, or a write could slip in.
         const work = workOn(replica, await hasUnsavedTab(storage));
         if (!isNothing(work)) {
-          if (replica !== login?.replica) await replica?.close();
-          return { kind: 'refused', ...work };
+          if (replica !== login?.replica) await replica?.close(QUIETLY);
+          throw unsentWorkError(work);
         }
       }
       // The user has given up whatever could not be saved or sent, so closing must not wait for it.
@@ -202,7 +203,6 @@ export class Client<A extends AppDefinition> {
       this.#end(user);
       await Promise.allSettled([replica?.close()]);
       await destroyStorage(storage);
-      return { kind: 'signed-out' };
     });
   }
 
@@ -214,7 +214,7 @@ export class Client<A extends AppDefinition> {
       const storage = await (login?.storage ?? this.#storageOf(user));
       const replica = await this.#counted(user, storage);
       const work = workOn(replica, await hasUnsavedTab(storage));
-      if (replica !== own) await replica?.close();
+      if (replica !== own) await replica?.close(QUIETLY);
       return work;
     });
   }
@@ -313,7 +313,7 @@ export class Client<A extends AppDefinition> {
       throw error;
     });
     if (this.#login !== login) {
-      await replica.close();
+      await replica.close(QUIETLY);
       throw replicaClosed();
     }
     login.replica = replica;
@@ -328,7 +328,7 @@ export class Client<A extends AppDefinition> {
     let replica = this.replicaOf(user);
     if (replica?.[INSIDES].closing.isOpen !== true) {
       // The app may have closed the replica itself, and its last writes must be on disk first.
-      replica = await Promise.resolve(replica?.close())
+      replica = await Promise.resolve(replica?.close(QUIETLY))
         .then(() => this.#openReplica(user, storage))
         .catch(this.#report);
     }

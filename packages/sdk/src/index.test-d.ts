@@ -27,7 +27,10 @@ export async function typesOf(): Promise<void> {
   expectTypeOf(team).toEqualTypeOf<Space<typeof app>>();
   expectTypeOf(team.mutate.book({ id: 'b', room: 'blue', hour: 9 })).toEqualTypeOf<Receipt>();
   expectTypeOf(team.mutate.clear()).toEqualTypeOf<Receipt>();
-  expectTypeOf(team.mutate.clear().until('committed')).toEqualTypeOf<Promise<FinalOutcome>>();
+  expectTypeOf(team.mutate.clear().until('decided')).toEqualTypeOf<Promise<FinalOutcome>>();
+  expectTypeOf((await team.mutate.clear().until('committed')).kind)
+    .toEqualTypeOf<Exclude<FinalOutcome['kind'], 'rejected'>>();
+  expectTypeOf(replica.sync()).toEqualTypeOf<Promise<void>>();
   const rows = team.query((tx) => tx.booking.index('bySlot').between(['blue', 1], ['blue', 9]).all());
   expectTypeOf(rows).toEqualTypeOf<Readonly<Booking>[]>();
   expectTypeOf(team.live((tx) => tx.booking.all().length).get()).toEqualTypeOf<number>();

@@ -2,9 +2,7 @@
 export {
   defineApp, each, mutation, reject, Rejection, REMOVE, table, unchecked, withServerRules, words,
 } from './model/index.js';
-export type {
-  RejectedUpdate, SpacesOptions, SpacesPage, Synced, SyncOptions,
-} from './api/features.js';
+export type { SpacesOptions, SpacesPage, SyncOptions } from './api/features.js';
 export type { SpaceRight } from './replica/space/known-right.js';
 export type {
   AccessRule, App, ArgsListOf, ArgsOf, CheckTx, Deed, Inverse, Key, MergeContext, MutationContext,
@@ -27,8 +25,8 @@ export { openReplica } from './open-replica.js';
 export type { OpenOptions } from './open-replica.js';
 export { server } from './server-transport.js';
 export { defineClient } from './client.js';
-export type { Client, ClientOptions, SignOutResult } from './client.js';
-export type { UnsentWork } from './features/stored-spaces/unsent-work.js';
+export type { Client, ClientOptions } from './client.js';
+export type { RejectedUpdate, UnsentWork } from './protocol/index.js';
 export type { Replica } from './api/replica.js';
 export type { PastOptions, ReadOptions, Waiting } from './host/closing.js';
 export type { Imported, ImportOptions, Transacted, TransactOptions } from './api/features.js';

@@ -11,8 +11,8 @@ import { newDevice } from './device.js';
 import { app, ids, newApp, type Todos } from './todo-app.js';
 
 const home = async (client: Client<Todos>, user: string) => (await client.open(user)).open('home');
-const SIGNED_OUT = { kind: 'signed-out' };
-const refused = (work: object) => ({ kind: 'refused', updates: 0, files: 0, conflicts: 0, recovering: 0, isCounted: true, ...work });
+const refused = (work: object) =>
+  ({ code: 'unsent-work', work: { updates: 0, files: 0, conflicts: 0, recovering: 0, isCounted: true, ...work } });
 
 describe('a client', () => {
   test('keeps one replica open, however fast the users change', async () => {
@@ -76,8 +76,8 @@ describe('a client', () => {
       replica.goOnline();
       await expect.poll(() => replica.user).toBe(null);
     }
-    await replica.close();
-    if (how === 'opened') await (await openReplica({ app, user: null, storage })).close();
+    await replica.close({ discard: true });
+    if (how === 'opened') await (await openReplica({ app, user: null, storage })).close({ discard: true });
     await expect(client.open('ben')).rejects.toMatchObject({ code: 'store-other-user' });
     expect((await home(client, 'ann')).query(ids)).toEqual(['milk']);
   });
@@ -95,12 +95,12 @@ describe('a client', () => {
       return replica.open(`org/${org}`);
     };
     const first = await replica.open('org/a');
-    await first.mutate.add('tea').until('committed');
+    await first.mutate.add('tea').until('decided');
     replica.goOffline();
     await expect.poll(() => replica.health.online).toBe(false);
     const file = await files(first).add(new Blob(['a plan']));
     first.mutate.add(file);
-    await (await switchTo('b')).mutate.add('jam').until('committed');
+    await (await switchTo('b')).mutate.add('jam').until('decided');
     await expect.poll(() => first.health.stalled?.code).toBe('forbidden');
     first.close();
     await expect.poll(() => client.unsentWork('ann')).toMatchObject({ updates: 1, files: 1, conflicts: 0 });
@@ -144,7 +144,7 @@ describe('a client', () => {
     onTestFinished(() => void web.close());
     const tokenUrl = `http://127.0.0.1:${(web.address() as AddressInfo).port}`;
     const replica = await defineClient({ app, url: stage.url, tokenUrl, onReport: () => undefined }).open('ann');
-    onTestFinished(() => replica.close());
+    onTestFinished(() => replica.close({ discard: true }));
     await expect.poll(() => replica.health.links[0]?.reason).toContain('has answered with a web page');
     answer = '{"token":"ann"}';
     await expect.poll(() => replica.health.links[0]?.reason).toContain('Return the token as plain text');
@@ -162,7 +162,7 @@ describe('a client', () => {
     const tokenUrl = `http://127.0.0.1:${(web.address() as AddressInfo).port}`;
     const reports: string[] = [];
     const replica = await defineClient({ app, name: `expired ${expired}`, url: stage.url, tokenUrl, onReport: ({ code }) => reports.push(code) }).open('ann');
-    onTestFinished(() => replica.close());
+    onTestFinished(() => replica.close({ discard: true }));
     const { health, mutate } = await replica.open('home');
     const receipt = mutate.add('milk');
     await expect.poll(() => reports).toContain('token-unavailable');
@@ -186,7 +186,7 @@ describe('a client', () => {
     disk.isFull = true;
     mutate.add('milk');
     await expect.poll(() => health.cannotSave).toBe(true);
-    expect(await other.signOut('ann')).toMatchObject({ kind: 'refused', isCounted: false });
+    await expect(other.signOut('ann')).rejects.toMatchObject({ code: 'unsent-work', work: { isCounted: false } });
     disk.isFull = false;
     await expect.poll(() => other.unsentWork('ann')).toMatchObject({ updates: 1, isCounted: true });
     expect(health.cannotSave).toBe(false);
@@ -208,11 +208,11 @@ describe('signing out', () => {
     const space = await home(client, 'ann');
     const file = await files(space).add(new Blob(['a plan']));
     space.mutate.add(file);
-    expect(await client.signOut('ann')).toEqual(refused({ updates: 1, files: 1 }));
+    await expect(client.signOut('ann')).rejects.toMatchObject(refused({ updates: 1, files: 1 }));
     const ben = await client.open('ben');
     expect(await client.unsentWork('ann')).toMatchObject({ updates: 1, files: 1 });
-    expect(await client.signOut('ann')).toEqual(refused({ updates: 1, files: 1 }));
-    expect(await client.signOut('ann', { discard: true })).toEqual(SIGNED_OUT);
+    await expect(client.signOut('ann')).rejects.toMatchObject(refused({ updates: 1, files: 1 }));
+    await client.signOut('ann', { discard: true });
     expect(client.replicaOf('ben')).toBe(ben);
     expect((await home(client, 'ann')).query(ids)).toEqual([]);
     await expect.poll(openReplicas).toBe(1);
@@ -224,15 +224,15 @@ describe('signing out', () => {
     const receipt = (await home(client, 'ann')).mutate.add('milk');
     await addElsewhere('home', 'milk');
     client.replicaOf('ann')?.goOnline();
-    await receipt.until('committed');
-    await client.replicaOf('ann')?.close();
-    expect(await newTab().signOut('ann')).toEqual(refused({ conflicts: 1 }));
+    await receipt.until('decided');
+    await client.replicaOf('ann')?.close({ discard: true });
+    await expect(newTab().signOut('ann')).rejects.toMatchObject(refused({ conflicts: 1 }));
   });
 
   test('is refused if another tab has work for a space without the right', async () => {
     const { newTab } = await newDevice({ rightsOf: () => ({ other: 'rw' }) });
     await (await home(newTab(), 'ann')).mutate.add('milk').until('saved');
-    expect(await newTab().signOut('ann')).toEqual(refused({ updates: 1 }));
+    await expect(newTab().signOut('ann')).rejects.toMatchObject(refused({ updates: 1 }));
   });
 
   test('is refused in the leader tab if a write of another tab is still on its way there', async () => {
@@ -242,7 +242,7 @@ describe('signing out', () => {
     const other = await home(newTab(), 'ann');
     await leader.unsentWork('ann');
     other.mutate.add('milk');
-    expect(await leader.signOut('ann')).toEqual(refused({ updates: 1 }));
+    await expect(leader.signOut('ann')).rejects.toMatchObject(refused({ updates: 1 }));
   });
 
   test('is refused in every tab while the server lacks commits, even once their space is closed', async () => {
@@ -250,25 +250,25 @@ describe('signing out', () => {
     const [whole, older] = [stage.data, await stage.copyData()];
     const client = newTab();
     const space = await home(client, 'ann');
-    await space.mutate.add('milk').until('committed');
+    await space.mutate.add('milk').until('decided');
     await stage.restartOn(older);
     await expect.poll(() => space.health.stalled?.code).toBe('history-ahead');
     space.close();
     await stage.stop();
-    for (const tab of [newTab(), client]) expect(await tab.signOut('ann')).toEqual(refused({ recovering: 1 }));
+    for (const tab of [newTab(), client]) await expect(tab.signOut('ann')).rejects.toMatchObject(refused({ recovering: 1 }));
     await stage.restartOn(whole);
     await home(client, 'ann');
-    await expect.poll(() => client.signOut('ann')).toEqual(SIGNED_OUT);
+    await expect.poll(() => client.signOut('ann').then(() => 'signed out')).toBe('signed out');
   });
 
   test.each([
-    ['accepts', SIGNED_OUT], ['rejects', refused({ conflicts: 1 })],
+    ['accepts', { code: 'none' }], ['rejects', refused({ conflicts: 1 })],
   ])('waits for an update on its way, which the server %s', async (verdict, result) => {
     const { stage, newTab, addElsewhere } = await newDevice();
     const link = await stage.link();
     const client = newTab({ url: link.url });
     const space = await home(client, 'ann');
-    await space.mutate.add('tea').until('committed');
+    await space.mutate.add('tea').until('decided');
     // A busy machine must not run out of time.
     const { clock } = (await client.open('ann'))[INSIDES];
     const after = clock.after.bind(clock);
@@ -278,33 +278,33 @@ describe('signing out', () => {
     if (verdict === 'rejects') await addElsewhere('home', 'milk');
     const receipt = space.mutate.add('milk');
     link.quality = { roundTripMs: 50 };
-    expect(await client.signOut('ann')).toEqual(result);
+    expect(await client.signOut('ann').then(() => ({ code: 'none' }), (error: unknown) => error)).toMatchObject(result);
     expect(receipt.stage).toBe('committed');
   });
 
   test('counts the work of a replica that the app has closed itself', async () => {
     const client = (await newDevice()).newTab({ offline: true });
-    await (await client.open('ann')).close();
-    expect(await client.signOut('ann')).toEqual(SIGNED_OUT);
+    await (await client.open('ann')).close({ discard: true });
+    await client.signOut('ann');
     (await home(client, 'ann')).mutate.add('milk');
-    void client.replicaOf('ann')?.close();
-    expect(await client.signOut('ann')).toEqual(refused({ updates: 1 }));
+    void client.replicaOf('ann')?.close({ discard: true });
+    await expect(client.signOut('ann')).rejects.toMatchObject(refused({ updates: 1 }));
   });
 
   test('is refused if the store cannot be read', async () => {
     const { newTab, storage, reports } = await newDevice();
     const other = defineApp({ name: 'other', version: 1, tables: {}, mutations: {} });
-    await (await openReplica({ app: other, user: 'ann', storage: storage('ann') })).close();
-    expect(await newTab().signOut('ann')).toEqual(refused({ isCounted: false }));
+    await (await openReplica({ app: other, user: 'ann', storage: storage('ann') })).close({ discard: true });
+    await expect(newTab().signOut('ann')).rejects.toMatchObject(refused({ isCounted: false }));
     expect(reports).toEqual(['store-other-app']);
   });
 
   test.each([0, 1])('in tab %i ends both tabs offline, and the next login starts empty', async (at) => {
     const { stage, newTab, openReplicas } = await newDevice();
     const tabs = [newTab(), newTab()];
-    for (const [id, tab] of tabs.entries()) await (await home(tab, 'ann')).mutate.add(String(id)).until('committed');
+    for (const [id, tab] of tabs.entries()) await (await home(tab, 'ann')).mutate.add(String(id)).until('decided');
     await stage.stop();
-    expect(await tabs[at]?.signOut('ann')).toEqual(SIGNED_OUT);
+    await tabs[at]?.signOut('ann');
     await expect.poll(() => tabs.filter((tab) => tab.replicaOf('ann')).length + openReplicas()).toBe(0);
     for (const tab of tabs) expect((await home(tab, 'ann')).query(ids)).toEqual([]);
   });

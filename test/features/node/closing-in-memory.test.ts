@@ -1,14 +1,14 @@
 /** A replica in memory delivers its work when it is closed, or says how much is lost. */
 import { files } from '@oxbow/sdk/files';
-import { memory, openReplica, server, type Clock, type OxbowError } from '@oxbow/sdk/node';
+import { memory, openReplica, OxbowError, server, type Clock, type Storage } from '@oxbow/sdk/node';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { systemClock } from '../../../packages/sdk/src/drivers/system-clock.js';
 import { systemEntropy } from '../../../packages/sdk/src/drivers/system-entropy.js';
 import { Stage } from '../../shared/stage/stage.js';
-import { addTasks, app, idsOnServer, type Tasks } from './task-app.js';
+import { addTasks, app, idsOnServer } from './task-app.js';
 
-const losses = (stage: Stage<Tasks>): OxbowError[] =>
-  stage.reports.map(({ error }) => error).filter(({ code }) => code === 'close-unsaved');
+const lost = (updates: number, cause: string) =>
+  ({ code: 'close-unsaved', unconfirmed: { updates, files: 0 }, cause: { code: cause } });
 
 /** No timer of a quarter of a second or more ever ends, so a `close` that needs one would hang. */
 const withoutLongTimers: Clock = {
@@ -42,38 +42,31 @@ describe('closing a replica in memory', () => {
     await addTasks(ann, 'home', ...Array.from({ length: 300 }, () => crypto.randomUUID()));
     await ann.close();
     expect(link.cuts).toBeGreaterThan(0);
-    expect(losses(stage)).toEqual([]);
     expect(await idsOnServer(stage, 'home')).toHaveLength(300);
   });
 
-  test('reports the count without waiting if the server is down', async () => {
+  test('fails with the count without waiting if the server is down', async () => {
     const stage = await Stage.start(app);
     await stage.stop();
     const ann = await stage.device('ann', impatient);
     await addTasks(ann, 'home', 'milk', 'tea');
-    await ann.close();
-    expect(losses(stage)).toMatchObject([
-      { message: expect.stringMatching(/2 updates.*ECONNREFUSED/), cause: { code: 'not-connected' } },
-    ]);
+    await expect(ann.close()).rejects
+      .toMatchObject({ ...lost(2, 'not-connected'), message: expect.stringMatching(/2 updates.*ECONNREFUSED/) });
   });
 
-  test('reports the count without waiting if the server refuses the token', async () => {
+  test('fails with the count without waiting if the server refuses the token', async () => {
     const stage = await Stage.start(app, { server: { auth: { authorize: () => undefined } } });
     const ann = await stage.device('ann', impatient);
     await addTasks(ann, 'home', 'milk');
-    await ann.close();
-    expect(losses(stage)).toMatchObject([{ cause: { code: 'token-invalid' } }]);
+    await expect(ann.close()).rejects.toMatchObject(lost(1, 'token-invalid'));
   });
 
-  test('delivers what it may, and reports the work in a forbidden space', async () => {
+  test('delivers what it may, and fails for the work in a forbidden space', async () => {
     const stage = await Stage.start(app, { rightsOf: () => ({ home: 'rw' }) });
     const ann = await stage.device('ann');
     await addTasks(ann, 'secret', 'plan');
     await addTasks(ann, 'home', 'milk');
-    await ann.close();
-    expect(losses(stage)).toMatchObject([
-      { message: expect.stringContaining('1 update.'), cause: { code: 'forbidden' } },
-    ]);
+    await expect(ann.close()).rejects.toMatchObject(lost(1, 'forbidden'));
     expect(await idsOnServer(stage, 'home')).toEqual(['milk']);
   });
 
@@ -81,9 +74,8 @@ describe('closing a replica in memory', () => {
     const stage = await Stage.start(app);
     const bobs = await (await stage.device('bob')).open('home');
     const plain = server(stage.url, { token: 'ann' });
-    const reports: OxbowError[] = [];
     const ann = await openReplica({
-      app, storage: memory(), onReport: (error) => reports.push(error),
+      app, storage: memory(),
       sync: [{
         ...plain,
         connect: (events, address) => plain.connect({
@@ -96,34 +88,59 @@ describe('closing a replica in memory', () => {
     });
     await addTasks(ann, 'home', 'milk');
     const writing = setInterval(() => bobs.mutate.add({ id: crypto.randomUUID() }), 100);
-    await ann.close().finally(() => clearInterval(writing));
-    expect(reports).toMatchObject([{ code: 'close-unsaved', message: expect.stringContaining('1 update.') }]);
+    await expect(ann.close().finally(() => clearInterval(writing))).rejects
+      .toMatchObject({ code: 'close-unsaved', unconfirmed: { updates: 1 } });
   });
 
   test('gives up in real time while a test fakes the timers', async () => {
-    const reports: OxbowError[] = [];
     const sync = [server('ws://127.0.0.1:1/sync', { token: () => new Promise<string>(() => undefined) })];
     vi.useFakeTimers();
     onTestFinished(() => void vi.useRealTimers());
-    const ann = await openReplica({ app, storage: memory(), sync, onReport: (error) => reports.push(error) });
+    const ann = await openReplica({ app, storage: memory(), sync });
     (await ann.open('home')).mutate.add({ id: 'milk' });
 
-    await ann.close();
-
-    expect(reports).toMatchObject([{ code: 'close-unsaved', message: expect.stringContaining('1 update.') }]);
+    await expect(ann.close()).rejects.toMatchObject({ code: 'close-unsaved', unconfirmed: { updates: 1 } });
   });
 
-  test('is quiet without a server and after goOffline', async () => {
+  test('fails after goOffline without waiting, and still closes the store', async () => {
     const stage = await Stage.start(app);
-    const onReport = (error: OxbowError) => stage.reports.push({ user: 'ann', error });
-    const alone = await openReplica({ app, storage: memory(), onReport, ...impatient });
-    const offline = await stage.device('ann', impatient);
-    offline.goOffline();
-    for (const replica of [alone, offline]) {
-      await addTasks(replica, 'home', 'milk');
-      await replica.close();
-    }
-    expect(stage.reports).toEqual([]);
+    const storage = memory();
+    const ann = await stage.device('ann', { storage, ...impatient });
+    ann.goOffline();
+    await addTasks(ann, 'home', 'milk');
+
+    await expect(ann.close()).rejects.toMatchObject(lost(1, 'offline'));
+
+    await expect(ann.close()).rejects.toMatchObject({ code: 'close-unsaved' });
+    await ann.close({ discard: true });
+    await stage.device('ann', { storage, offline: true });
     expect(await idsOnServer(stage, 'home')).toEqual([]);
+  });
+
+  test('with `discard` delivers what it may, and gives up the rest', async () => {
+    const stage = await Stage.start(app, { rightsOf: () => ({ home: 'rw' }) });
+    const ann = await stage.device('ann');
+    await addTasks(ann, 'secret', 'plan');
+    await addTasks(ann, 'home', 'milk', 'milk');
+
+    await ann.close({ discard: true });
+
+    await ann.close();
+    expect(await idsOnServer(stage, 'home')).toEqual(['milk']);
+  });
+
+  test('is quiet if the replica has nobody to send its work to', async () => {
+    const alone = await openReplica({ app, storage: memory(), ...impatient });
+    await addTasks(alone, 'home', 'milk', 'milk');
+    await expect(alone.close()).resolves.toBeUndefined();
+  });
+
+  test('fails even without a server if memory has only replaced a disk', async () => {
+    const storage: Storage = {
+      open: (done) => queueMicrotask(() => done({ ok: false, error: new OxbowError('store-unavailable', 'No disk.') })),
+    };
+    const alone = await openReplica({ app, storage, onReport() {} });
+    await addTasks(alone, 'home', 'milk');
+    await expect(alone.close()).rejects.toMatchObject(lost(1, 'not-connected'));
   });
 });

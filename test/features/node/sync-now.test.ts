@@ -17,7 +17,7 @@ const incomplete = (code: string, message = '') =>
   ({ code: 'sync-incomplete', cause: { code }, message: expect.stringContaining(message) });
 
 describe('sync', () => {
-  test('sends the updates and files of an earlier run in closed spaces, and returns the rejections', async () => {
+  test('sends the updates and files of an earlier run in closed spaces, and throws the rejections', async () => {
     const stage = await Stage.start(app);
     const bob = await stage.device('bob');
     await addTasks(bob, 'home', 'milk');
@@ -31,11 +31,11 @@ describe('sync', () => {
     await earlier.close();
 
     const ann = await stage.device('ann', { storage });
-    const { rejected } = await ann.sync();
-    expect(rejected).toMatchObject([
-      { space: 'home', name: 'add', args: { id: 'milk' }, outcome: { kind: 'rejected', code: 'taken' } },
-    ]);
-    expect(await ann.sync()).toEqual({ rejected: [] });
+    await expect(ann.sync()).rejects.toMatchObject({
+      code: 'update-rejected',
+      rejected: [{ space: 'home', name: 'add', args: { id: 'milk' }, outcome: { kind: 'rejected', code: 'taken' } }],
+    });
+    await ann.sync();
     await ann.close();
     expect(await idsOnServer(stage, 'home')).toEqual(['milk', 'tea']);
     expect(files(await bob.open('work')).state(photo).server).toBe('missing');
@@ -61,7 +61,7 @@ describe('sync', () => {
     await expect(ann.sync()).rejects.toMatchObject(incomplete('not-connected', '2 updates'));
     await expect(ann.sync({ timeoutMs: 300 })).rejects.toMatchObject(incomplete('not-connected', 'ECONNREFUSED'));
     await stage.restart();
-    expect(await ann.sync()).toEqual({ rejected: [] });
+    await ann.sync();
     expect(await idsOnServer(stage, 'home')).toEqual(['milk', 'tea']);
   });
 
@@ -73,7 +73,7 @@ describe('sync', () => {
     const synced = ann.sync({ timeoutMs: 120_000 });
     await expect(ann.sync()).rejects.toMatchObject(incomplete('not-connected'));
     await stage.restart();
-    expect(await synced).toEqual({ rejected: [] });
+    await synced;
   });
 
   test('waits for a server that asks it to come back later', async () => {
@@ -89,10 +89,10 @@ describe('sync', () => {
       }, address),
     };
     const ann = await openReplica({ app, storage: memory(), sync: [busyOnce], offline: true });
-    onTestFinished(() => ann.close());
+    onTestFinished(() => ann.close({ discard: true }));
     await addTasks(ann, 'home', 'milk');
     ann.goOnline();
-    expect(await ann.sync()).toEqual({ rejected: [] });
+    await ann.sync();
     expect(refusals).toBeGreaterThan(1);
   });
 
@@ -109,10 +109,10 @@ describe('sync', () => {
       },
     };
     const ann = await openReplica({ app, storage: memory(), sync: [startingOnce], offline: true });
-    onTestFinished(() => ann.close());
+    onTestFinished(() => ann.close({ discard: true }));
     await addTasks(ann, 'home', 'milk');
     ann.goOnline();
-    expect(await ann.sync()).toEqual({ rejected: [] });
+    await ann.sync();
     expect(attempts).toBeGreaterThan(1);
   });
 
@@ -124,7 +124,7 @@ describe('sync', () => {
     await addTasks(ann, 'home', 'milk');
     await expect(ann.sync()).rejects.toMatchObject(incomplete('token-invalid', '1 update.'));
     isKnown = true;
-    expect(await ann.sync()).toEqual({ rejected: [] });
+    await ann.sync();
   });
 
   test('names a missing right after it has sent the work of the other spaces', async () => {
@@ -143,7 +143,7 @@ describe('sync', () => {
     home.mutate.put({ id: 'report', title: await files(home).add(new Blob(['a photo'])) });
     await ann.sync();
     home.mutate.move({ id: 'report', to: 'inbox' });
-    expect(await ann.sync()).toEqual({ rejected: [] });
+    await ann.sync();
     expect(stage.reports.map(({ error }) => error.code)).toContain('file-not-moved');
   });
 
@@ -164,7 +164,7 @@ describe('sync', () => {
   test('fails without a server, after goOffline, and with a timeout that is no number', async () => {
     const stage = await Stage.start(app);
     const alone = await openReplica({ app, storage: memory() });
-    onTestFinished(() => alone.close());
+    onTestFinished(() => alone.close({ discard: true }));
     const offline = await stage.device('ann', { offline: true });
     for (const replica of [alone, offline]) await addTasks(replica, 'home', 'milk');
     await expect(alone.sync({ timeoutMs: 1e9 })).rejects.toMatchObject(incomplete('not-connected', 'has no server'));
@@ -176,7 +176,7 @@ describe('sync', () => {
     const stage = await Stage.start(app);
     const bob = await stage.device('bob');
     await addTasks(bob, 'home', 'milk');
-    await bob.close();
+    await bob.close({ discard: true });
     await stage.stop();
     const storage = memory();
     const browser = new MemoryTabs();
@@ -187,9 +187,10 @@ describe('sync', () => {
     await addTasks(follower, 'work', 'report');
     await expect(follower.sync()).rejects.toMatchObject(incomplete('not-connected', '2 updates'));
 
-    const synced = follower.sync({ timeoutMs: 120_000 });
+    const synced = expect(follower.sync({ timeoutMs: 120_000 })).rejects
+      .toMatchObject({ code: 'update-rejected', rejected: [{ space: 'home', args: { id: 'milk' } }] });
     await stage.restart();
-    expect((await synced).rejected).toMatchObject([{ space: 'home', args: { id: 'milk' } }]);
+    await synced;
     expect(await idsOnServer(stage, 'work')).toEqual(['report']);
   });
 });
@@ -217,7 +218,7 @@ describe('many calls of sync', () => {
     const ann = await openReplica({ app, storage: memory(), sync: [counting], onReport() {}, ...options });
     onTestFinished(() => {
       ann.goOffline();
-      return ann.close();
+      return ann.close({ discard: true });
     });
     return { ann, counts };
   }
@@ -249,7 +250,7 @@ describe('many calls of sync', () => {
     const { up } = link.bytes;
     const early = ann.sync();
     await expect.poll(() => link.bytes.up).toBeGreaterThan(up);
-    await bobs.mutate.add({ id: 'milk' }).until('committed');
+    await bobs.mutate.add({ id: 'milk' }).until('decided');
     const asked = vi.spyOn(Reads.prototype, 'ask');
     onTestFinished(() => asked.mockRestore());
 
@@ -276,7 +277,7 @@ describe('many calls of sync', () => {
 
     link.holdsAnswers = false;
 
-    expect(await early).toEqual({ rejected: [] });
+    await early;
     await late;
   });
 
@@ -293,10 +294,10 @@ describe('many calls of sync', () => {
     const looks = vi.spyOn(Obstacles.prototype, 'failedConnection');
     onTestFinished(() => looks.mockRestore());
 
-    await home.mutate.add({ id: 'milk' }).until('committed');
+    await home.mutate.add({ id: 'milk' }).until('decided');
 
     expect(looks).not.toHaveBeenCalled();
-    expect(await ann.sync()).toEqual({ rejected: [] });
+    await ann.sync();
   });
 
   test('share their attempts to connect, and let the pauses grow during an outage', async () => {

@@ -10,13 +10,14 @@ import type { Page } from '../host/page.js';
 import type { ReplicaHost } from '../host/replica-host.js';
 import type { AppDefinition, ReadTx, Rejection, SpacesTx, Tx } from '../model/index.js';
 import type {
-  BundleHeader, Outcome, OxbowError, SpaceId, Summary, UpdateId, Value,
+  BundleHeader, OxbowError, SpaceId, Summary, UpdateId, Value,
 } from '../protocol/index.js';
 import type { PendingUpdate, SpaceReplica } from '../replica/space/space.js';
 import type { SpaceHealth } from './health.js';
 import type { LendingParts } from './lending.js';
 import type { NewPresence } from './presence.js';
 import type { Receipt } from './receipt.js';
+import type { UnreadRejections } from './rejections.js';
 import type { waitForSeen } from './session-wait.js';
 import type { readWhenCurrent } from './space-read.js';
 
@@ -64,10 +65,11 @@ export interface StoredSpaces {
   discard<A extends AppDefinition>(host: ReplicaHost<A>, space: SpaceId, done: Done<void>): void;
   syncNow<A extends AppDefinition>(
     parts: CallParts<A>, goal: SyncGoal, options: SyncOptions,
-  ): Promise<Synced>;
+  ): Promise<void>;
   /** Resolves to undefined if all pending work has reached the server. */
   deliver<A extends AppDefinition>(parts: CallParts<A>, timeoutMs: number): Promise<unknown>;
-  deliverBeforeClose<A extends AppDefinition>(parts: CallParts<A>): Promise<void>;
+  /** Resolves to the error `close-unsaved` if work is left. */
+  deliverBeforeClose<A extends AppDefinition>(parts: CallParts<A>): Promise<OxbowError | undefined>;
 }
 
 /** What was pending and open when `replica.sync` was called, before its code had loaded. */
@@ -85,29 +87,6 @@ export interface SyncOptions extends Waiting {
   readonly timeoutMs?: number | undefined;
 }
 
-/** The result of `replica.sync`. */
-export interface Synced {
-  /**
-   * The updates that were pending at the call, and that the server has rejected. They are also in
-   * their space's `conflicts`, along with those that were rejected earlier.
-   */
-  readonly rejected: readonly RejectedUpdate[];
-}
-
-/** An update that the server has rejected, as `replica.sync` returns it. */
-export interface RejectedUpdate {
-  /** The name of its space. */
-  readonly space: SpaceId;
-  /** The ID of the update. */
-  readonly id: UpdateId;
-  /** The name of the mutation. */
-  readonly name: string;
-  /** The arguments of the call. */
-  readonly args: Value;
-  /** The rejection, with its `code` and `detail`. */
-  readonly outcome: Extract<Outcome, { readonly kind: 'rejected' }>;
-}
-
 /** A space that is open for the time of one call. */
 export interface LentSpace<A extends AppDefinition> {
   readonly replica: SpaceReplica<A>;
@@ -123,6 +102,7 @@ export interface CallParts<A extends AppDefinition> extends LendingParts<LentSpa
   readonly user: string | null;
   readonly page: Pick<Page<A>, 'present' | 'ask'>;
   readonly clock: Clock;
+  readonly unread: UnreadRejections;
   readonly report: (error: OxbowError) => void;
 }
 

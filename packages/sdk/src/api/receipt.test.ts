@@ -16,6 +16,7 @@ it('a receipt becomes `saved` only when the disk is back, not while memory repla
   const receipt = new Receipt(held, {
     closing: new Closing(),
     onRefused: () => () => undefined,
+    onGiven: () => undefined,
     undo: () => { throw new Error('not asked'); },
     health: {
       stalled: undefined,

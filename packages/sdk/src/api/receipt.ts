@@ -3,7 +3,8 @@
  * and adds promises.
  */
 import { sharedCopy } from '../model/values/working-copy.js';
-import type { UpdateId, Value } from '../protocol/index.js';
+import { OxbowError, type UpdateId, type Value } from '../protocol/index.js';
+import { explain } from '../protocol/data/explain.js';
 import { mustKnowOptions } from '../protocol/data/known-options.js';
 import type { FinalOutcome } from '../replica/outcomes/conflict.js';
 import type { Stall } from '../replica/primitives/stall.js';
@@ -11,6 +12,7 @@ import type { Receipt as Held, Stage } from '../replica/log/receipt.js';
 import type { Closing, Waiting } from '../host/closing.js';
 import type { SpaceHealth } from './health.js';
 import type { OnRefused } from './refusal-watch.js';
+import { updateRejected } from './rejections.js';
 
 const STAGES: readonly Stage[] = ['local', 'saved', 'shared', 'committed'];
 
@@ -21,6 +23,8 @@ export interface ReceiptParts {
   /** The health of the space. */
   readonly health: Pick<SpaceHealth, 'stalled' | 'storage' | 'subscribe'>;
   readonly onRefused: OnRefused;
+  /** Called when the app is given the final rejection of this update. */
+  onGiven(id: UpdateId): void;
 }
 
 /**
@@ -34,8 +38,8 @@ export interface ReceiptParts {
  * // The outcome on this device so far, such as { kind: 'applied' }.
  * console.log(receipt.outcome);
  *
- * // The final outcome. A rejection is an outcome too, so this doesn't throw.
- * const outcome = await receipt.until('committed');
+ * // Throws if the server rejects the update.
+ * await receipt.until('committed');
  * ```
  */
 export class Receipt {
@@ -105,6 +109,13 @@ export class Receipt {
    * and never changes after that.
    */
   get outcome(): FinalOutcome {
+    const { id, stage, outcome } = this.#held;
+    if (stage === 'committed' && outcome.kind === 'rejected') this.#parts.onGiven(id);
+    return outcome;
+  }
+
+  /** The outcome, for a feature that doesn't pass it on to the app. @internal */
+  get outcomeUnread(): FinalOutcome {
     return this.#held.outcome;
   }
 
@@ -121,9 +132,22 @@ export class Receipt {
   }
 
   /**
-   * Waits until the update has reached this stage or a later one, and resolves to its outcome.
-   * Offline, an update can get as far as `saved`. The promise also resolves if the update is
-   * rejected, with a `rejected` outcome that has the code and the detail.
+   * Waits until the server has committed the update, and resolves to its outcome. If the server
+   * rejects the update, the promise rejects with `update-rejected`, whose `outcome` has the code
+   * and the detail. It can also reject in the same cases as for any other stage.
+   *
+   * @example
+   * ```ts
+   * await receipt.until('committed', { signal: AbortSignal.timeout(5_000) });
+   * ```
+   */
+  until(
+    stage: 'committed', waiting?: Waiting,
+  ): Promise<Exclude<FinalOutcome, { readonly kind: 'rejected' }>>;
+  /**
+   * Waits until the update has reached this stage or a later one, and resolves to its outcome so
+   * far. Offline, an update can get as far as `saved`. With `decided`, it waits for the final
+   * outcome as with `committed`, but also resolves if that is a rejection.
    *
    * The promise rejects in these cases:
    *
@@ -135,19 +159,35 @@ export class Receipt {
    *
    * @example
    * ```ts
-   * await receipt.until('committed', { signal: AbortSignal.timeout(5_000) });
+   * const outcome = await receipt.until('decided');
+   * if (outcome.kind === 'rejected') console.log(outcome.code);
    * ```
    */
-  until(stage: Stage, waiting: Waiting = {}): Promise<FinalOutcome> {
+  until(stage: Stage | 'decided', waiting?: Waiting): Promise<FinalOutcome>;
+  until(stage: Stage | 'decided', waiting: Waiting = {}): Promise<FinalOutcome> {
     mustKnowOptions('receipt.until', waiting, { signal: true });
-    const { signal } = waiting;
+    if (stage === 'decided') return this.#reach('committed', waiting);
+    if (!STAGES.includes(stage)) {
+      throw new OxbowError('bad-argument', explain("Pass 'local', 'saved', 'shared', 'committed' or 'decided' to receipt.until."));
+    }
+    const reached = this.#reach(stage, waiting);
+    if (stage !== 'committed') return reached;
+    return reached.then((outcome) => {
+      if (outcome.kind === 'rejected') throw updateRejected({ name: this.name, outcome });
+      return outcome;
+    });
+  }
+
+  #reach(stage: Stage, { signal }: Waiting): Promise<FinalOutcome> {
     const goal = STAGES.indexOf(stage);
     const hasCome = (): boolean => STAGES.indexOf(this.stage) >= goal;
-    if (hasCome() && signal?.aborted !== true) return Promise.resolve(this.outcome);
+    // A program that waits for an earlier stage is not asking for the server's decision.
+    const outcome = (): FinalOutcome => (stage === 'committed' ? this.outcome : this.#held.outcome);
+    if (hasCome() && signal?.aborted !== true) return Promise.resolve(outcome());
     const { closing, health, onRefused } = this.#parts;
     return closing.race<FinalOutcome>((resolve, reject) => {
       const look = (): void => {
-        if (hasCome()) resolve(this.outcome);
+        if (hasCome()) resolve(outcome());
       };
       const stops = [this.#held.onChange(look)];
       // If the store works again after memory has replaced it, the update becomes `saved` without a
@@ -157,7 +197,7 @@ export class Receipt {
       return () => {
         for (const stop of stops) stop();
       };
-    }, { signal, atEnd: () => (hasCome() ? { value: this.outcome } : undefined) });
+    }, { signal, atEnd: () => (hasCome() ? { value: outcome() } : undefined) });
   }
 
   /**

@@ -12,7 +12,7 @@ import { Across, type AcrossFeature, type LiveNames } from './across.js';
 import { mustBeOptions } from './arguments.js';
 import type { ConnectedPeers } from './connected-peers.js';
 import type {
-  CallParts, Features, Imported, ImportOptions, SpacesOptions, SpacesPage, Synced, SyncOptions,
+  CallParts, Features, Imported, ImportOptions, SpacesOptions, SpacesPage, SyncOptions,
   Transacted, TransactOptions,
 } from './features.js';
 import { seenIn, Session } from './guarantees.js';
@@ -25,6 +25,7 @@ import { INSPECTION, type Inspection } from './inspection.js';
 import { promised } from '../host/promised.js';
 import type { Page } from '../host/page.js';
 import { refusalWatch } from './refusal-watch.js';
+import { errorOfRejected, UnreadRejections } from './rejections.js';
 import { Space, type WriteListener } from './space.js';
 
 export interface ReplicaParts<A extends AppDefinition> {
@@ -67,6 +68,9 @@ export class Replica<A extends AppDefinition> {
   readonly #used = new Map<SpaceId, Seen | undefined>();
   readonly #source: HealthSource;
   readonly #writeListeners = new Set<WriteListener<A>>();
+  readonly #unread = new UnreadRejections();
+  /** Resolves when the replica is closed, to an error if something was lost with its memory. */
+  #loss: Promise<OxbowError | undefined> | undefined;
   #closed: Promise<void> | undefined;
   /** The state of the replica's storage and connections. */
   readonly health: ReplicaHealth;
@@ -82,6 +86,7 @@ export class Replica<A extends AppDefinition> {
     };
     parts.page.onDropped = ({ space, replica }) => {
       if (this.#used.has(space)) this.#used.set(space, seenIn(replica));
+      this.#unread.noteDropped({ space, replica }, parts.page.present.storage.kind !== 'memory');
     };
   }
 
@@ -318,10 +323,12 @@ export class Replica<A extends AppDefinition> {
   }
 
   /**
-   * Syncs now, and resolves when the server has committed or rejected every update that is pending,
-   * all files are uploaded, and the open spaces have caught up. This includes the work of earlier
-   * runs and other tabs, even in closed spaces. It returns the updates that were rejected. See
-   * docs/backend/node.md.
+   * Syncs now, and resolves when the server has committed every update that is pending, all files
+   * are uploaded, and the open spaces have caught up. This includes the work of earlier runs and
+   * other tabs, even in closed spaces. See docs/backend/node.md.
+   *
+   * If the server rejects some of these updates, the call still finishes the rest. It then rejects
+   * with `update-rejected`, whose `rejected` lists them.
    *
    * If it can't finish, it rejects with `sync-incomplete`, whose `cause` has the code of the
    * reason. The work stays pending, and the replica keeps trying to send it. Other errors:
@@ -329,15 +336,15 @@ export class Replica<A extends AppDefinition> {
    *
    * @example
    * ```ts
-   * const { rejected } = await replica.sync({ timeoutMs: 10_000 });
+   * await replica.sync({ timeoutMs: 10_000 });
    * ```
    */
-  async sync(options: SyncOptions = {}): Promise<Synced> {
+  async sync(options: SyncOptions = {}): Promise<void> {
     mustBeOptions(options, explain('replica.sync({ timeoutMs })'));
     mustKnowOptions('replica.sync', options, { timeoutMs: true, signal: true });
     this.#closing.check();
     this.#closing.writeDrafts();
-    // An update may be decided while the code loads, and its rejection must still be returned.
+    // An update may be decided while the code loads, and its rejection must still be thrown.
     const pending = [...this.#parts.page.present.machine.spaces]
       .map(([space, { replica }]) => [space, replica.pending()] as const);
     const open = [...this.#spaces.keys()];
@@ -469,37 +476,55 @@ export class Replica<A extends AppDefinition> {
 
   /**
    * Disconnects, saves any unsaved changes and closes the store. After that, calls that write or
-   * wait fail with `replica-closed`. Calling `close` again returns the same promise.
+   * wait fail with `replica-closed`. The replica is closed even if the call rejects, and calling
+   * `close` again returns the same promise.
    *
    * A replica in memory first delivers its pending work to its server, for as long as that makes
-   * progress, and reports what is left as `close-unsaved`. Call `goOffline()` first to skip this.
+   * progress, unless you have called `goOffline()`. It rejects with `close-unsaved` if work is
+   * left, and otherwise with `update-rejected` if your program has not seen a rejection through a
+   * receipt, `conflicts` or `sync`. Pass `discard` to accept both losses.
    *
-   * Errors: `close-unsaved` if the last changes could not be saved in time.
+   * With any storage, it rejects with `close-unsaved` if the last changes could not be saved.
    */
-  close(): Promise<void> {
-    this.#closed ??= this.#close();
-    return this.#closed;
+  close(options: { readonly discard?: boolean } = {}): Promise<void> {
+    mustKnowOptions('replica.close', options, { discard: true });
+    const isDiscarding = options.discard === true;
+    const loss = this.#loss ??= this.#close(isDiscarding);
+    if (!isDiscarding) {
+      return this.#closed ??= loss.then((error) => {
+        if (error !== undefined) throw error;
+      });
+    }
+    const closed = loss.then(() => undefined);
+    this.#closed ??= closed;
+    return closed;
   }
 
-  #close(): Promise<void> {
+  async #close(isDiscarding: boolean): Promise<OxbowError | undefined> {
+    const { page, features } = this.#parts;
     // The store may have been deleted, and then nothing can be written.
     const { isOpen } = this.#closing;
     if (isOpen) this.#closing.writeDrafts();
     this.#closing.begin();
-    if (!isOpen || !this.#wouldLoseWork()) return this.#closeHost();
-    const { features, onReport } = this.#parts;
-    return features.storedSpaces()
-      .then(({ deliverBeforeClose }) => deliverBeforeClose(this.#callParts()))
-      .catch((cause: OxbowError) => onReport(closeUnsaved(cause)))
-      .then(() => this.#closeHost());
+    const isInMemory = isOpen && page.present.isLeaderTab && page.present.storage.kind === 'memory';
+    let unsent: OxbowError | undefined;
+    if (isInMemory && this.#hasUnsentWork() && !(isDiscarding && this.offline)) {
+      unsent = await features.storedSpaces()
+        .then(({ deliverBeforeClose }) => deliverBeforeClose(this.#callParts()))
+        .catch(closeUnsaved);
+    }
+    await this.#closeHost();
+    if (!isInMemory) return undefined;
+    const rejected = this.#unread.list(page.present.machine.spaces.values());
+    return unsent ? Object.assign(unsent, { rejected }) : errorOfRejected(rejected);
   }
 
-  /** True if the store ends with this replica, and has work that a server could still get. */
-  #wouldLoseWork(): boolean {
-    const { isLeaderTab, storage, machine, unshared, files } = this.#parts.page.present;
-    if (!isLeaderTab || storage.kind !== 'memory' || this.offline || !machine.links[0]) return false;
-    return unshared.unsynced + (files?.health()?.unsynced ?? 0) > 0
-      || [...machine.spaces.values()].some(({ hasWork }) => hasWork);
+  /** If the app has asked for neither a disk nor anybody to sync with, its work is meant to end. */
+  #hasUnsentWork(): boolean {
+    const { storage, machine, unshared, files } = this.#parts.page.present;
+    const hasOnlyCopy = unshared.unsynced + (files?.health()?.unsynced ?? 0) > 0;
+    if (!machine.links[0]) return hasOnlyCopy && (storage.loss ?? this.#parts.peers) !== undefined;
+    return hasOnlyCopy || [...machine.spaces.values()].some(({ hasWork }) => hasWork);
   }
 
   #closeHost(): Promise<void> {
@@ -516,7 +541,9 @@ export class Replica<A extends AppDefinition> {
       const close = await this.#hold(id, 'call', waiting);
       return { space: this.#spaceOf(id, 'call'), replica: this.#mustReplica(id), close };
     };
-    return { app, page, user: this.user, clock, closing: this.#closing, open, report };
+    return {
+      app, page, user: this.user, clock, closing: this.#closing, unread: this.#unread, open, report,
+    };
   }
 
   /** Keeps the space open until the returned function is called. */
@@ -589,7 +616,7 @@ export class Replica<A extends AppDefinition> {
     });
     const space: Space<A> = new Space({
       id, app, features, health, closing: this.#closing, clock, onRefused, report,
-      page, writeListeners: this.#writeListeners,
+      page, writeListeners: this.#writeListeners, unread: this.#unread,
       isOpen: () => this.#spaces.get(id)?.space === space,
       close: () => this.#closeSpace(space),
       get replica() {

@@ -29,6 +29,7 @@ import type { Presence } from './presence.js';
 import { Receipt, type ReceiptParts } from './receipt.js';
 import type { SpaceRead } from './space-read.js';
 import type { OnRefused } from './refusal-watch.js';
+import type { UnreadRejections } from './rejections.js';
 
 /** The type of `space.mutate`, which has one function for each of the app's mutations. */
 export type Mutate<A> = {
@@ -62,6 +63,7 @@ export interface SpaceParts<A extends AppDefinition> {
   readonly clock: Clock;
   readonly report: (error: OxbowError) => void;
   readonly onRefused: OnRefused;
+  readonly unread: UnreadRejections;
   readonly page: Pick<Page<A>, 'present' | 'ask'>;
   /** All spaces of a replica share this set. */
   readonly writeListeners: Set<WriteListener<A>>;
@@ -133,6 +135,7 @@ export class Space<A extends AppDefinition> {
       undo: (id) => this.#write((now) => parts.replica.undo(id, now), id),
       health: parts.health,
       onRefused: parts.onRefused,
+      onGiven: (id) => parts.unread.give(parts.id, id),
     };
     const calls = [...parts.app.definitions].map(([name, definition]) => [name, (args: Value) => {
       if (definition.endsAccessTo) parts.closing.writeDrafts();
@@ -293,6 +296,7 @@ export class Space<A extends AppDefinition> {
     const of = this.#parts.replica.conflicts();
     if (this.#conflicts?.of !== of) {
       this.#conflicts = { of, list: of.map((record) => this.#conflictOf(record)) };
+      this.#parts.unread.giveAll(this.id, of);
     }
     return this.#conflicts.list;
   }

@@ -15,7 +15,7 @@ const app = defineApp({
 
 async function opened() {
   const replica = await openReplica({ app, storage: memory() });
-  onTestFinished(() => replica.close());
+  onTestFinished(() => replica.close({ discard: true }));
   return { replica, space: await replica.open('team') };
 }
 
@@ -29,6 +29,7 @@ test.each<[name: string, wrong: string, nearest: string, call: Call]>([
   ['tabs', 'drivers', 'driver', (_, more) => tabs(more)],
   ['replica.open', 'abortSignal', 'signal', ({ replica }, more) => replica.open('team', more)],
   ['replica.sync', 'timeout', 'timeoutMs', ({ replica }, more) => replica.sync(more)],
+  ['replica.close', 'discards', 'discard', ({ replica }, more) => replica.close(more)],
   ['replica.read', 'timeout', 'timeoutMs', ({ replica }, more) => replica.read(['team'], () => 1, more)],
   ['replica.spaces', 'limits', 'limit', ({ replica }, more) => replica.spaces('*', more)],
   ['space.query', 'veiw', 'view', ({ space }, more) => space.query(() => 1, more)],
@@ -51,6 +52,6 @@ test.each<[name: string, wrong: string, nearest: string, call: Call]>([
 test('a client keeps its own options from the replica that it opens', async () => {
   const client = defineClient({ app, name: 'own-options', token: () => 't', tokenUrl: '/token', storage: memory });
   const replica = await client.open('ann');
-  onTestFinished(() => replica.close());
+  onTestFinished(() => replica.close({ discard: true }));
   expect(replica.user).toBe('ann');
 });

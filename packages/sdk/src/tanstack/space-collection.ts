@@ -18,6 +18,7 @@ import type { Across } from '../api/across.js';
 import type { SpaceHealth } from '../api/health.js';
 import { INSIDES } from '../api/insides.js';
 import type { Receipt } from '../api/receipt.js';
+import { updateRejected } from '../api/rejections.js';
 import type { Mutate, Space } from '../api/space.js';
 import type { View } from '../replica/space/live.js';
 import type { Stage } from '../replica/log/receipt.js';
@@ -311,8 +312,5 @@ const isAcross = <A extends AppDefinition>(space: Space<A> | Across<A>): space i
 const asList = (called: Called): readonly Receipt[] => ('until' in called ? [called] : called);
 
 function mustStand({ name, outcome }: Receipt): void {
-  if (outcome.kind !== 'rejected') return;
-  throw new OxbowError(
-    'update-rejected', `'${name}' was refused: ${outcome.code}.`, { cause: outcome },
-  );
+  if (outcome.kind === 'rejected') throw updateRejected({ name, outcome });
 }

@@ -34,7 +34,7 @@ export function closeAtOnce<A extends AppDefinition>(replica: Replica<A>): Promi
     // The test may have closed the device itself.
     if (!(error instanceof OxbowError && error.code === 'replica-closed')) throw error;
   }
-  return replica.close();
+  return replica.close({ discard: true });
 }
 
 export const BACKEND = 'backend';

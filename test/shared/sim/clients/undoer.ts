@@ -164,7 +164,7 @@ export class Undoer {
       return written.receipt;
     };
     // reason: the stack neither waits for a stage, nor asks why an update is stalled.
-    const parts = { undo, health: { storage: { status: 'ok' } } } as unknown as ReceiptParts;
+    const parts = { undo, onGiven: () => undefined, health: { storage: { status: 'ok' } } } as unknown as ReceiptParts;
     const receipt = this.#shown.get(held) ?? new Receipt(held, parts);
     this.#shown.set(held, receipt);
     this.#stack.wrote({ id: open.name, get replica() { return open.replica; } }, receipt, undoes, true);

@@ -235,6 +235,8 @@ async function takeUpdates<A extends AppDefinition>(
     closing,
     undo: () => { throw writtenElsewhere(); },
     health: space.health,
+    // The update is never among the conflicts.
+    onGiven: () => undefined,
     onRefused: refusalWatch({
       refusal: () => space.health.stalled, onChange: (fn) => space.health.subscribe(fn),
     }),

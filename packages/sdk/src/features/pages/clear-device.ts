@@ -1,5 +1,5 @@
 /** The steps of a logout that are the same in every app with cached pages. */
-import type { UnsentWork } from '../stored-spaces/unsent-work.js';
+import { OxbowError, type UnsentWork } from '../../protocol/index.js';
 import { forgetPagesWith } from './page-store.js';
 import { mustKnowOptions } from '../../protocol/data/known-options.js';
 
@@ -26,9 +26,7 @@ export interface ClearDeviceOptions {
  */
 export async function clearDevice(
   client: {
-    signOut(user: string, options?: { readonly discard?: boolean }): Promise<
-      { readonly kind: 'signed-out' } | ({ readonly kind: 'refused' } & UnsentWork)
-    >;
+    signOut(user: string, options?: { readonly discard?: boolean }): Promise<void>;
     unsentWork?(user: string): Promise<UnsentWork>;
     replicaOf?(user: string): {
       readonly health: { readonly online: boolean };
@@ -44,9 +42,12 @@ export async function clearDevice(
     confirmLoss = () => confirm('You may lose changes. Log out anyway?'),
     onError = (error) => alert(`Some of your data is still on this device. ${String(error)}`),
   } = options;
-  const result = await signOutIfSafe(client, user).catch(onError);
-  if (result?.kind === 'refused') {
-    if (!(await confirmLoss(result))) return false;
+  const work = await signOutIfSafe(client, user).catch((error: unknown) => {
+    onError(error);
+    return undefined;
+  });
+  if (work !== undefined) {
+    if (!(await confirmLoss(work))) return false;
     await client.signOut(user, { discard: true }).catch(onError);
   }
   await forgetPagesWith(user).catch(onError);
@@ -55,12 +56,18 @@ export async function clearDevice(
 
 type Client = Parameters<typeof clearDevice>[0];
 
-async function signOutIfSafe(client: Client, user: string): ReturnType<Client['signOut']> {
-  if (client.unsentWork === undefined || !(await mayHaveOnlyCopy(client, user))) {
-    return client.signOut(user);
+/** Returns the work that is at risk, or undefined if it has signed the user out. */
+async function signOutIfSafe(client: Client, user: string): Promise<UnsentWork | undefined> {
+  if (client.unsentWork !== undefined && await mayHaveOnlyCopy(client, user)) {
+    return { ...await client.unsentWork(user), isCounted: false };
   }
-  const work = await client.unsentWork(user);
-  return { kind: 'refused', ...work, isCounted: false };
+  try {
+    await client.signOut(user);
+    return undefined;
+  } catch (error) {
+    if (error instanceof OxbowError && error.code === 'unsent-work') return error.work;
+    throw error;
+  }
 }
 
 /** `health.online` alone proves nothing, because it stays true for a while after a server dies. */

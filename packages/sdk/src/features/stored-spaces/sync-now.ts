@@ -6,7 +6,8 @@
  * Waiting for `health.unsynced` to reach zero would not do. It ignores updates that are `shared`
  * but not committed, and it never ends in a program that keeps writing.
  */
-import type { CallParts, Synced, SyncGoal, SyncOptions } from '../../api/features.js';
+import type { CallParts, SyncGoal, SyncOptions } from '../../api/features.js';
+import { errorOfRejected } from '../../api/rejections.js';
 import type { Clock } from '../../drivers/clock.js';
 import { systemClock } from '../../drivers/system-clock.js';
 import type { AppDefinition } from '../../model/index.js';
@@ -25,7 +26,7 @@ const waitsOfReplicas = new WeakMap<object, Pick<SyncWaits<AppDefinition>, 'wait
 /** See `Replica.sync`. */
 export async function syncNow<A extends AppDefinition>(
   parts: CallParts<A>, goal: SyncGoal, { signal, timeoutMs }: SyncOptions,
-): Promise<Synced> {
+): Promise<void> {
   if (timeoutMs !== undefined && !(typeof timeoutMs === 'number' && timeoutMs >= 0)) {
     throw new OxbowError('bad-argument', 'timeoutMs must be a number from 0 on. Write: replica.sync({ timeoutMs: 5000 }).');
   }
@@ -33,25 +34,31 @@ export async function syncNow<A extends AppDefinition>(
   waitsOfReplicas.set(parts.closing, waits);
   const idle = timeoutMs === undefined ? OF_SYNC : undefined;
   const { left, rejected } = await waits.wait(goal, { signal, timeoutMs, idle });
-  if (left === undefined) return { rejected };
+  for (const { space, id } of rejected) parts.unread.give(space, id);
+  if (left !== undefined) throw Object.assign(syncIncomplete(left), { rejected });
+  const error = errorOfRejected(rejected);
+  if (error !== undefined) throw error;
+}
+
+function syncIncomplete(left: Unfinished): OxbowError {
   const what = left.updates + left.files > 0
     ? `The server has not confirmed ${countsOf(left)}.`
     : 'The replica is not in sync.';
-  throw new OxbowError('sync-incomplete', `${what} ${left.reason.message}`, { cause: causeOf(left) });
+  return gaveUp('sync-incomplete', `${what} ${left.reason.message}`, left);
 }
 
-/** Delivers the work of a replica whose store ends with it, and reports what is left. */
+/** Delivers the work of a replica whose store ends with it. Returns an error if some is left. */
 export async function deliverBeforeClose<A extends AppDefinition>(
   parts: CallParts<A>,
-): Promise<void> {
+): Promise<OxbowError | undefined> {
   const left = await deliver(parts);
-  if (left === undefined) return;
-  parts.report(new OxbowError(
+  return left && gaveUp(
     'close-unsaved',
     `This replica was in memory, and has closed before the server confirmed ${countsOf(left)}. `
-      + `${left.reason.message.replace(/\.?$/, '.')} Await replica.sync() before you close, or store the replica on disk.`,
-    { cause: causeOf(left) },
-  ));
+      + `${left.reason.message.replace(/\.?$/, '.')} Await replica.sync() before you close, store the replica on disk, `
+      + 'or give the work up with close({ discard: true }).',
+    left,
+  );
 }
 
 /** Sends the pending work, without waiting for the commits of others. Returns what is left. */
@@ -88,8 +95,11 @@ const clockDespiteFakeTimers: Clock = {
   },
 };
 
-const causeOf = ({ reason }: Unfinished): OxbowError =>
-  (reason instanceof OxbowError ? reason : new OxbowError(reason.code, reason.message));
+function gaveUp(code: string, message: string, { updates, files, reason }: Unfinished): OxbowError {
+  const cause = reason instanceof OxbowError ? reason : new OxbowError(reason.code, reason.message);
+  const unconfirmed = { updates, files };
+  return Object.assign(new OxbowError(code, message, { cause }), { unconfirmed });
+}
 
 function countsOf({ updates, files }: Unfinished): string {
   const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;

@@ -3,11 +3,11 @@
  * calls of `replica.sync` share the search for their work (sync-work.ts), one listener, one timer
  * and their attempts to connect, so that a burst of requests costs little more than a single one.
  */
-import type { CallParts, RejectedUpdate, SyncGoal, SyncOptions } from '../../api/features.js';
+import type { CallParts, SyncGoal, SyncOptions } from '../../api/features.js';
 import type { ReplicaHost } from '../../host/replica-host.js';
 import type { AppDefinition } from '../../model/index.js';
 import { sharedCopy } from '../../model/values/working-copy.js';
-import type { OxbowError, SpaceId } from '../../protocol/index.js';
+import type { OxbowError, RejectedUpdate, SpaceId } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
 import type { Receipt } from '../../replica/log/receipt.js';
 import type { Stall } from '../../replica/primitives/stall.js';

@@ -10,10 +10,11 @@
 import type { SyncGoal } from '../../api/features.js';
 import type { ReplicaHost } from '../../host/replica-host.js';
 import type { AppDefinition } from '../../model/index.js';
-import { OxbowError, type SpaceId } from '../../protocol/index.js';
+import { OxbowError, updateKey, type SpaceId } from '../../protocol/index.js';
 import { whenCurrent } from '../../replica/links/reads.js';
 import type { Receipt } from '../../replica/log/receipt.js';
 import type { PendingUpdate } from '../../replica/space/space.js';
+import { CarriedUpdate } from '../export/carried-update.js';
 
 export interface WorkEvents {
   /** Something has happened that the next `advance` will find. */
@@ -30,6 +31,8 @@ interface Pending {
   round: number;
   /** In the order of their rounds. Committed ones are removed from the front. */
   readonly receipts: Map<Receipt, number>;
+  /** Follows the imported updates by their keys, so that their rejections are noticed too. */
+  readonly carried: Map<string, Receipt>;
 }
 
 /** An open space that has not caught up for the rounds `from` up to `to`. */
@@ -67,6 +70,8 @@ export class SyncWork<A extends AppDefinition> {
     for (const pending of this.#pending.values()) {
       for (const receipt of pending.receipts.keys()) pending.receipts.set(receipt, 1);
       pending.round = 1;
+      // These follow the spaces of the former host, and the next search finds them again.
+      pending.carried.clear();
     }
     return () => {
       this.#host = undefined;
@@ -115,13 +120,20 @@ export class SyncWork<A extends AppDefinition> {
   }
 
   dropCommitted(): void {
-    for (const [space, { receipts }] of this.#pending) {
+    for (const [space, pending] of this.#pending) {
+      const { receipts, carried } = pending;
       for (const [receipt, round] of receipts) {
         if (receipt.stage !== 'committed') break;
         receipts.delete(receipt);
         this.#events.committed(round, space, receipt);
       }
-      if (receipts.size + this.#imported(space) === 0) this.#pending.delete(space);
+      const imported = this.#imported(space);
+      for (const [key, receipt] of carried) {
+        if (receipt.stage === 'committed') this.#events.committed(pending.round, space, receipt);
+        else if (imported > 0) break;
+        carried.delete(key);
+      }
+      if (receipts.size + imported === 0) this.#pending.delete(space);
     }
   }
 
@@ -197,11 +209,19 @@ export class SyncWork<A extends AppDefinition> {
   #add(space: SpaceId, updates: readonly PendingUpdate[]): void {
     if (updates.length === 0) return;
     const round = this.#listed + 1;
-    const pending = this.#pending.get(space) ?? { round, receipts: new Map<Receipt, number>() };
+    const pending: Pending =
+      this.#pending.get(space) ?? { round, receipts: new Map(), carried: new Map() };
     this.#pending.set(space, pending);
     for (const { receipt } of updates) {
       if (receipt === undefined || pending.receipts.has(receipt)) continue;
       pending.receipts.set(receipt, round);
+    }
+    const replica = this.#host?.machine.space(space);
+    if (replica === undefined || this.#imported(space) === 0) return;
+    for (const { own, isAwaited, update } of replica.insides.state.layers.log.entries) {
+      const key = updateKey(update.id);
+      if (own || !isAwaited || pending.carried.has(key)) continue;
+      pending.carried.set(key, new CarriedUpdate(update, replica));
     }
   }
 

@@ -5,21 +5,7 @@
 import { INSIDES } from '../../api/insides.js';
 import type { Replica } from '../../api/replica.js';
 import type { AppDefinition } from '../../model/index.js';
-import { OxbowError } from '../../protocol/index.js';
-
-/** The work that exists only on this device, in all spaces and tabs. */
-export interface UnsentWork {
-  /** How many updates nobody else has. */
-  readonly updates: number;
-  /** How many files have not been uploaded. */
-  readonly files: number;
-  /** How many conflicts are unread. Each may hold the only copy of what the user wrote. */
-  readonly conflicts: number;
-  /** In how many spaces the server has lost committed work that this device may still have. */
-  readonly recovering: number;
-  /** False if the store could not be read or a tab cannot save, so that there may be more. */
-  readonly isCounted: boolean;
-}
+import { OxbowError, type UnsentWork } from '../../protocol/index.js';
 
 const COUNT_MS_MAX = 10_000;
 const SEND_MS_MAX = 3_000;
@@ -44,6 +30,14 @@ export function workOn<A extends AppDefinition>(
 
 export const isNothing = (work: UnsentWork): boolean =>
   work.isCounted && work.updates + work.files + work.conflicts + work.recovering === 0;
+
+export function unsentWorkError(work: UnsentWork): OxbowError {
+  const { updates, files, conflicts, recovering, isCounted } = work;
+  const counts = `updates: ${updates}, files: ${files}, conflicts: ${conflicts}, recovering spaces: ${recovering}`;
+  const message = `Nothing was deleted, because signing out ${isCounted ? 'would' : 'may'} lose work (${counts}). `
+    + 'Ask the user, and then pass { discard: true }.';
+  return Object.assign(new OxbowError('unsent-work', message), { work });
+}
 
 /** Resolves when the replica has read its store, or has had enough time for that. */
 export function untilCounted<A extends AppDefinition>(replica: Replica<A>): Promise<void> {

@@ -67,13 +67,13 @@ export class Step<L> {
 
   add(receipt: Receipt, space: StepSpace): void {
     if (this.isLost) return;
-    let { outcome } = receipt;
+    let outcome = receipt.outcomeUnread;
     const letGo = space.replica.holdUndo(receipt.id);
     const stop = receipt.subscribe(() => {
       if (receipt.stage === 'committed') stop();
-      else if (receipt.outcome === outcome) return;
+      else if (receipt.outcomeUnread === outcome) return;
       const isFlipped = (outcome.kind === 'rejected') !== isRejected(receipt);
-      ({ outcome } = receipt);
+      outcome = receipt.outcomeUnread;
       const isDifferent = !this.#unchecked.has(update) && this.#check(update);
       if (isFlipped || isDifferent) this.#owner.changed();
     });
@@ -134,4 +134,4 @@ export class Step<L> {
   }
 }
 
-const isRejected = ({ outcome }: Receipt): boolean => outcome.kind === 'rejected';
+const isRejected = (receipt: Receipt): boolean => receipt.outcomeUnread.kind === 'rejected';

@@ -2,6 +2,36 @@
  * The only error class. Its codes are stable and documented (docs/errors.md). A message names the
  * cause and what to do.
  */
+import type { SpaceId, UpdateId } from './ids.js';
+import type { Outcome, Value } from './update.js';
+
+/** An update that the server has rejected, as an {@link OxbowError} lists it. */
+export interface RejectedUpdate {
+  /** The name of its space. */
+  readonly space: SpaceId;
+  /** The ID of the update. */
+  readonly id: UpdateId;
+  /** The name of the mutation. */
+  readonly name: string;
+  /** The arguments of the call. */
+  readonly args: Value;
+  /** The rejection, with its `code` and `detail`. */
+  readonly outcome: Extract<Outcome, { readonly kind: 'rejected' }>;
+}
+
+/** The work that exists only on this device, in all spaces and tabs. */
+export interface UnsentWork {
+  /** How many updates nobody else has. */
+  readonly updates: number;
+  /** How many files have not been uploaded. */
+  readonly files: number;
+  /** How many conflicts are unread. Each may hold the only copy of what the user wrote. */
+  readonly conflicts: number;
+  /** In how many spaces the server has lost committed work that this device may still have. */
+  readonly recovering: number;
+  /** False if the store could not be read or a tab cannot save, so that there may be more. */
+  readonly isCounted: boolean;
+}
 
 /**
  * Errors are recognized by this property, not by their class. An app may contain two copies of this
@@ -16,6 +46,14 @@ export class OxbowError extends Error {
   readonly code: string;
   /** If the server has rejected the work of `replica.transact`, the `detail` of that rejection. */
   declare readonly detail?: unknown;
+  /** With `update-rejected`, the rejection. If there are several, this is the first. */
+  declare readonly outcome?: RejectedUpdate['outcome'];
+  /** The rejected updates, if `replica.sync` or `replica.close` has failed. */
+  declare readonly rejected?: readonly RejectedUpdate[];
+  /** If `replica.sync` or `replica.close` gave up on the server, how much it has not confirmed. */
+  declare readonly unconfirmed?: { readonly updates: number; readonly files: number };
+  /** With `unsent-work`, what signing out would lose. */
+  declare readonly work?: UnsentWork;
   constructor(code: string, message: string, options?: { cause?: unknown }) {
     // A page that was built for production lacks some messages (explain.ts).
     super(message || `See '${code}' in @oxbow/sdk/docs/errors.md. A development build says more.`, options);

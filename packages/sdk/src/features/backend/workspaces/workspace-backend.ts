@@ -55,7 +55,7 @@ export class WorkspaceBackend {
     const { signal } = this.#server;
     const repairs = await this.replica.open(REPAIRS);
     const refresh = (homes: string[]) =>
-      repairs.mutate.refreshHomes({ workspace, homes }).until('committed', { signal });
+      repairs.mutate.refreshHomes({ workspace, homes }).until('decided', { signal });
     try {
       for (const homes of homeBatches([...new Set(allHomes)])) {
         let outcome = await refresh(homes);
