@@ -83,9 +83,9 @@ async function connect({ user = 'boss', token, version = 1, hear = (frame) => fr
     app: appOf(version), storage: browser?.storage ?? memory(), sync: [transport, ...shared],
     onReport: ({ code }) => void reports.push(code),
   });
-  started.push(replica);
+  started.push({ close: () => replica.close({ discard: true }) });
   const put = async (space: string, id: Card['id'], title = 'x'): Promise<void> =>
-    void await (await replica.open(space)).mutate.put({ id, title }).until('committed');
+    void await (await replica.open(space)).mutate.put({ id, title }).until('decided');
   return { replica, reports, put };
 }
 
@@ -120,7 +120,7 @@ it('a feed gives all rows and then commits, and the next process goes on at its 
   const first = await follow({}, (change) => changes.push(change));
   await expect.poll(() => first.lines, WAIT).toEqual(['restore a', 'rows a 1=one']);
   const second = await follow();
-  await (await replica.open('a')).mutate.remove({ id: 1 }).until('committed');
+  await (await replica.open('a')).mutate.remove({ id: 1 }).until('decided');
   await expect.poll(() => changes[1], WAIT).toMatchObject({
     kind: 'commits', space: 'a', csn: 2, history: changes[0]?.history,
     commits: [{ csn: 2, user: 'boss', writes: [{ table: 'card', key: 1, row: null }] }],
@@ -141,7 +141,7 @@ it('a feed runs in a tab that does not lead, and goes on when the leading tab cl
   await expect.poll(() => lines, WAIT).toEqual(['restore a', 'rows a 1=one']);
   await put('a', 2, 'two');
   await expect.poll(() => lines[2], WAIT).toBe('commits a 2=two');
-  await leading.replica.close();
+  await leading.replica.close({ discard: true });
   await put('b', 3, 'three');
   await expect.poll(() => lines.slice(3), WAIT).toEqual(['rows b 3=three']);
   expect(reports).toEqual([]);
@@ -177,7 +177,7 @@ it('a feed hears only of spaces that its token or `access` lets it read, also af
   const frames: string[] = [];
   const { lines, reports } = await follow({ user: 'ann', hear: (frame) => (frames.push(frame), frame) });
   await expect.poll(() => lines.toSorted(), WAIT).toEqual(['restore site,site/may', 'rows site ann=x', 'rows site/may 1=x']);
-  await (await replica.open('site')).mutate.remove({ id: 'ann' }).until('committed');
+  await (await replica.open('site')).mutate.remove({ id: 'ann' }).until('decided');
   await Promise.all([put('site/may', 2), put('site-hidden/may', 2), put('hidden', 2)]);
   rights['ann'] = { ...rights['ann'], later: 'r' };
   await node.reauthorize('ann');
@@ -203,7 +203,7 @@ it('a backend that knows a new table gets the rows that an older one has left ou
   await node.close();
   await serve(withTags, port);
   const replica = await openReplica({ app: withTags, storage: memory(), sync: [server(url, { token: 'boss' })] });
-  started.push(replica);
+  started.push({ close: () => replica.close({ discard: true }) });
   await replica.transact(['a'], { id: 'both' }, (tx) => {
     tx.in('a').card.put({ id: 1, title: 'card' });
     tx.in('a').tag.put({ id: 2, title: 'tag' });
@@ -256,5 +256,5 @@ it('a feed rejects bad arguments and a token without the right `all`, and ends w
   }
   rights['ann'] = { '*': 'rw' };
   await codeOf({}, (await connect({ user: 'ann' })).replica).toMatchObject({ code: 'backends-only' });
-  await codeOf({ onRestore: () => void replica.close() }).toMatchObject({ code: 'replica-closed' });
+  await codeOf({ onRestore: () => void replica.close({ discard: true }) }).toMatchObject({ code: 'replica-closed' });
 });

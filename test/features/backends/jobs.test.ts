@@ -36,10 +36,10 @@ test('each applied update makes one job, and its author cannot read or end it', 
   const clock = vi.spyOn(Date, 'now').mockReturnValue(Date.now());
   const booked = homes.map((home) => home.mutate.book({ id: home.id }));
   clock.mockRestore();
-  await Promise.all(booked.map((receipt) => receipt.until('committed')));
-  expect(await (await bob.open('team/a')).mutate.book({ id: 'team/a' }).until('committed')).toMatchObject({ kind: 'rejected' });
+  await Promise.all(booked.map((receipt) => receipt.until('decided')));
+  expect(await (await bob.open('team/a')).mutate.book({ id: 'team/a' }).until('decided')).toMatchObject({ kind: 'rejected' });
   const stranger = await (await signIn('cid', { 'team/*': 'rw' })).open('team/a');
-  expect(await stranger.mutate.book({ id: 'other' }).until('committed')).toMatchObject({ code: 'forbidden' });
+  expect(await stranger.mutate.book({ id: 'other' }).until('decided')).toMatchObject({ code: 'forbidden' });
 
   const hidden = await ann.open('jobs/mail');
   const ending = hidden.mutate.oxbowEndJobs({ keys: [] });
@@ -149,7 +149,7 @@ test('a job waits for its due time, and large arguments do not stop the worker',
     enqueue(tx.in('due'), 'remind', 'soon', { at: new Date(at) });
     enqueue(tx.in('due'), 'remind', 'next year', { at: at + 365 * 86_400_000 });
   });
-  for (let i = 0; i < 4; i++) await space.mutate.add({ kind: 'large', args: 'x'.repeat(500_000) }).until('committed');
+  for (let i = 0; i < 4; i++) await space.mutate.add({ kind: 'large', args: 'x'.repeat(500_000) }).until('decided');
   const ran: unknown[] = [];
   const stop = start(space, { remind: (what) => ran.push([what, Date.now() >= at]), large: () => undefined });
   await expect.poll(() => jobsIn(space), SOON).toBe(1);
@@ -170,9 +170,9 @@ test('many jobs that fail together with long messages are all noted', async () =
 
 test('a full space gives up jobs without their errors, so that they do not block the others', async () => {
   const space = await (await small.signIn('backend')).open('full');
-  await space.mutate.add({ kind: 'throws' }).until('committed');
+  await space.mutate.add({ kind: 'throws' }).until('decided');
   const filling = Array.from({ length: 20 }, () => space.mutate.add({ kind: 'works', at: Date.now() + 3_600_000 }));
-  expect(await filling.at(-1)?.until('committed')).toMatchObject({ code: 'space-full' });
+  expect(await filling.at(-1)?.until('decided')).toMatchObject({ code: 'space-full' });
   const stop = start(space, { throws: () => Promise.reject(new Error('no'.repeat(200))) }, { attempts: 1 });
   await expect.poll(() => space.query(failedJobs), SOON).toMatchObject([{ kind: 'throws', error: null }]);
   await stop();
@@ -202,7 +202,7 @@ test('a job whose process ends in its last attempt is given up', async () => {
   const space = await crashing.open('poison');
   space.mutate.add({ kind: 'poison' });
   const options = { attempts: 1, pauseMs: 5 };
-  await expect(work(space, { poison: () => crashing.close().then(never) }, options))
+  await expect(work(space, { poison: () => crashing.close({ discard: true }).then(never) }, options))
     .rejects.toMatchObject({ code: 'replica-closed' });
   const next = await open('poison');
   // This saves the wait for the end of the lease.
@@ -230,7 +230,7 @@ test('a job that crashes its process does not use up the attempts of the jobs be
   for (let crashes = 0; crashes < 3; crashes++) {
     const backend = await signIn('backend');
     await expect(work(await backend.open('crashes'), {
-      poison: () => backend.close().then(never),
+      poison: () => backend.close({ discard: true }).then(never),
       mail: (_, { key, signal }) => setTimeout(10, undefined, { signal }).then(() => sent.add(key)),
     }, options)).rejects.toMatchObject({ code: 'replica-closed' });
     for (const { id } of await space.read((tx) => tx.oxbowTicket.all(), { timeoutMs })) space.mutate.oxbowLeave({ id });
@@ -284,7 +284,7 @@ test('two backends with one schedule make one job for all the runs that were mis
   const [space = await open('cron')] = spaces;
   const holder = Number(await space.read((tx) => holderOf(tx, 'jobs')?.label, { timeoutMs }));
   await stops[holder]?.();
-  await space.mutate.add({ kind: 'added', args: 'by the next holder' }).until('committed');
+  await space.mutate.add({ kind: 'added', args: 'by the next holder' }).until('decided');
   await expect.poll(() => jobsIn(space), SOON).toBe(0);
   await stops[1 - holder]?.();
   expect(runs).toEqual([{ at: Date.UTC(year, 0), since }, 'by the next holder']);
@@ -293,7 +293,7 @@ test('two backends with one schedule make one job for all the runs that were mis
 test('wrong jobs, schedules, options and rights are named', async () => {
   const space = await open('wrong');
   for (const job of [{ kind: '' }, { kind: 'a', at: 1e17 }]) {
-    expect(await space.mutate.add(job).until('committed')).toMatchObject({ detail: { code: 'bad-job' } });
+    expect(await space.mutate.add(job).until('decided')).toMatchObject({ detail: { code: 'bad-job' } });
   }
   const schedules = { a: { cron: '* * * * *', timeZone: 'UTC' } };
   await expect(work(space, {}, { schedules })).rejects.toMatchObject({ code: 'bad-schedule' });

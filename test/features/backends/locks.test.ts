@@ -59,7 +59,7 @@ test('a holder that is cut off loses its lock, and the server refuses its late w
   expect(await end).toMatchObject({ code: 'lock-lost' });
   expect([lock.isHeld, lock.signal.reason, next.lock.token > lock.token]).toEqual([false, await end, true]);
   a.goOnline();
-  expect(await late.until('committed')).toMatchObject({ kind: 'rejected', code: 'lock-lost' });
+  expect(await late.until('decided')).toMatchObject({ kind: 'rejected', code: 'lock-lost' });
   const write = (replica: typeof a, under: Lock) => replica.transact(['cut', 'cut/team'], { id: under.ticket }, (tx) =>
     (holds(tx.in('cut'), under) ? tx.in('cut/team').booking.put({ id: 'bill', by: null }) : reject('lock-lost')));
   expect([(await write(a, lock)).kind, (await write(b, next.lock)).kind]).toEqual(['rejected', 'applied']);
@@ -68,9 +68,9 @@ test('a holder that is cut off loses its lock, and the server refuses its late w
 
 /** Whether a waiter that leaves at once would have got the lock. */
 async function isFree(space: Space<typeof app>): Promise<boolean> {
-  await space.mutate.oxbowTake({ id: 'brief', name: 'billing', leaseMs: 600_000, label: 'brief' }).until('committed');
+  await space.mutate.oxbowTake({ id: 'brief', name: 'billing', leaseMs: 600_000, label: 'brief' }).until('decided');
   const holder = space.query((tx) => holderOf(tx, 'billing'));
-  await space.mutate.oxbowLeave({ id: 'brief' }).until('committed');
+  await space.mutate.oxbowLeave({ id: 'brief' }).until('decided');
   return holder?.label === 'brief';
 }
 
@@ -86,7 +86,7 @@ test('a dead holder loses its lock to waiters that give up at once', async () =>
 test('a lease that another server has renewed counts anew', async () => {
   const replica = await signIn('a');
   const space = await replica.open('clocks');
-  await space.mutate.oxbowTake({ id: 'held', name: 'billing', leaseMs: 600_000, label: null }).until('committed');
+  await space.mutate.oxbowTake({ id: 'held', name: 'billing', leaseMs: 600_000, label: null }).until('decided');
   const since = () => space.query((tx) => tx.oxbowCount.get('held')?.since);
   const run = since()?.run;
   await replica.transact(['clocks'], { id: 'elsewhere' }, (tx) =>
@@ -136,7 +136,7 @@ test('closing the space or the replica ends its locks', async () => {
   const [one, other] = [await hold(space), await hold(await replica.open('closed-too'))];
   space.close();
   expect([await one.end, one.lock.signal.aborted]).toMatchObject([{ code: 'space-not-open' }, true]);
-  await replica.close();
+  await replica.close({ discard: true });
   expect([await other.end, other.lock.isHeld]).toMatchObject([{ code: 'replica-closed' }, false]);
 });
 
@@ -151,7 +151,7 @@ test.each(['rw', 'ask'] as const)('a user with the right %s cannot take a lock, 
   ];
   // Nothing shows before the server has decided, so peers could not mislead a backend either.
   expect(space.query((tx) => holderOf(tx, 'billing'))?.token).toBe(lock.token);
-  expect(await Promise.all(calls.map((call) => call.until('committed'))))
+  expect(await Promise.all(calls.map((call) => call.until('decided'))))
     .toMatchObject([{ code: 'backends-only' }, { code: 'backends-only' }, { code: 'lock-lost' }]);
   expect(lock.isHeld).toBe(true);
 });
@@ -164,5 +164,5 @@ test('wrong arguments and an app without coordination are named', async () => {
   const bare = defineApp({ name: 'bare', version: 1, tables: {}, mutations: {} });
   const replica = await openReplica({ app: bare, storage: memory() });
   await expect(lead(await replica.open('a'), 'a', {}, never)).rejects.toMatchObject({ code: 'coordination-missing' });
-  await replica.close();
+  await replica.close({ discard: true });
 });

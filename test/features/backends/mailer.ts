@@ -27,6 +27,6 @@ await work(await replica.open('jobs/mail'), {
     tell({ call, key, booking, token: lock.token });
     if (!await answer) return;
     const write = team.mutate.guarded({ id: 'late', locks: 'jobs/mail', ticket: lock.ticket });
-    tell({ lateWrite: await write.until('committed') });
+    tell({ lateWrite: await write.until('decided') });
   },
 }, { leaseMs: 1_500, pauseMs: 100 });

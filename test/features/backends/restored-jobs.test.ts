@@ -22,7 +22,7 @@ async function serverWithJob(port: number) {
     app, storage: memory(), sync: [server(url, { token: 'backend' })], onReport: () => undefined,
   });
   onTestFinished(async () => {
-    await backend.close();
+    await backend.close({ discard: true });
     await node.close();
     rmSync(data, { recursive: true });
   });

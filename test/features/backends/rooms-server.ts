@@ -21,7 +21,7 @@ export function roomsServer(limits: ServerOptions['limits'] = {}) {
   let url = '';
   beforeAll(async () => void ({ url } = await node.listen()));
   afterEach(async () => {
-    await Promise.all(replicas.splice(0).map((replica) => replica.close()));
+    await Promise.all(replicas.splice(0).map((replica) => replica.close({ discard: true })));
     reports.length = 0;
   });
   afterAll(async () => {

@@ -30,7 +30,7 @@ test('three backends work off 1,000 jobs while one is frozen, one is killed and 
   const signIn = async (user: string, spaces: Record<string, string>) => {
     const sync = [server(nodes.url(0), { token: await tokenOf(user, spaces) })];
     const replica = await openReplica({ app, user, storage: memory(), sync, onReport: () => undefined });
-    onTestFinished(() => replica.close());
+    onTestFinished(() => replica.close({ discard: true }));
     return replica;
   };
 
@@ -67,7 +67,7 @@ test('three backends work off 1,000 jobs while one is frozen, one is killed and 
   const teams = await Promise.all(['ann', 'bob'].map(async (user) =>
     (await signIn(user, { team: 'rw', 'jobs/*': 'w' })).open('team')));
   const outcomes = await Promise.all(teams.flatMap((team, index) => Array.from({ length: JOBS }, (_, slot) =>
-    team.mutate.book({ id: `slot-${index === 0 ? slot : JOBS - 1 - slot}` }).until('committed'))));
+    team.mutate.book({ id: `slot-${index === 0 ? slot : JOBS - 1 - slot}` }).until('decided'))));
   expect(outcomes.filter(({ kind }) => kind === 'rejected')).toHaveLength(JOBS);
 
   const auditor = await signIn('auditor', { '*': 'r' });

@@ -86,12 +86,12 @@ it('devices, files, calls and agents work through nginx, and the routes for oper
   expect(await protocolForBrowsers()).toBe('h2');
   const open = async (token: string) => {
     const replica = await openReplica({ app, storage: memory(), sync: [server(`${origin.replace('http', 'ws')}/sync`, { token })] });
-    onTestFinished(() => replica.close());
+    onTestFinished(() => replica.close({ discard: true }));
     return replica.open('team');
   };
   const [ann, photo] = [await open('ann'), Buffer.alloc(2_500_000, 'photo')];
   const id = await files(ann).add(photo);
-  await ann.mutate.note(id).until('committed');
+  await ann.mutate.note(id).until('decided');
   await files(ann).stored(id);
   const { url } = await files(await open('bob')).url(id);
   expect(photo.equals(Buffer.from(await (await fetch(url)).arrayBuffer()))).toBe(true);

@@ -63,7 +63,7 @@ export class Shop {
   }
 
   async close(): Promise<void> {
-    await Promise.all(this.#devices.map((device) => device.close()));
+    await Promise.all(this.#devices.map((device) => device.close({ discard: true })));
     await this.server.close();
     rmSync(this.data, { recursive: true });
   }

@@ -142,7 +142,7 @@ it('with flags alone, an organisation shares its space, outsiders are refused, a
   async function open(user: string, space: string, given?: string) {
     const sync = [server(node.url, { token: given ?? await tokenOf(user) })];
     const replica = await openReplica({ app, user, storage: memory(), sync, onReport: () => undefined });
-    onTestFinished(() => replica.close());
+    onTestFinished(() => replica.close({ discard: true }));
     return Object(await replica.open(space));
   }
 
@@ -150,7 +150,7 @@ it('with flags alone, an organisation shares its space, outsiders are refused, a
   anns.mutate.add('milk');
   bobs.mutate.order('tea');
   const stop = new AbortController();
-  const working = work(backends, { deliver: (id: string) => backends.mutate.add(id).until('committed') }, { signal: stop.signal });
+  const working = work(backends, { deliver: (id: string) => backends.mutate.add(id).until('decided') }, { signal: stop.signal });
   for (const space of [anns, bobs]) {
     await expect.poll(() => space.read((tx: object) => Object(tx).note.all())).toEqual([{ id: 'milk', by: 'ann' }, { id: 'tea', by: 'backend' }]);
   }

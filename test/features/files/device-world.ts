@@ -66,7 +66,7 @@ export async function deviceWorld(
   });
   const replicas: Replica<Album>[] = [];
   onTestFinished(async () => {
-    await Promise.allSettled(replicas.map((replica) => replica.close()));
+    await Promise.allSettled(replicas.map((replica) => replica.close({ discard: true })));
     await node.close();
     rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
   });
@@ -102,7 +102,7 @@ export async function deviceWorld(
       const contents = sizes.map(content);
       const ids = await Promise.all(contents.map((bytes) => device.photos.add(bytes)));
       await Promise.all(ids.flatMap((photo, at) => [
-        device.team.mutate.put({ id: String(at), photo }).until('committed'),
+        device.team.mutate.put({ id: String(at), photo }).until('decided'),
         device.photos.stored(photo),
       ]));
       return { ...device, ids, contents };

@@ -41,7 +41,7 @@ describe.concurrent('uploads', () => {
     expect(ann.reports).toEqual(['files-left-out']);
     ann.team.close();
     await expect(ann.replica.forget('team')).rejects.toMatchObject({ code: 'space-unsynced' });
-    await ann.replica.close();
+    await ann.replica.close({ discard: true });
 
     const { replica, reports } = await world.replica({ storage });
     const bob = await world.device({ user: 'reader' });
@@ -59,7 +59,7 @@ describe.concurrent('uploads', () => {
     const sent: number[] = [];
     ann.photos.subscribe(video, ({ sentBytes }) => sent.push(sentBytes));
     await until(() => expect(ann.photos.state(video).sentBytes).toBe(900));
-    await ann.team.mutate.put({ id: 'video', photo: video }).until('committed');
+    await ann.team.mutate.put({ id: 'video', photo: video }).until('decided');
     await ann.photos.stored(await ann.photos.add(content(150)));
     await until(() => expect(bob.photos.state(video).server).toBe('coming'));
     await expect(bob.photos.blob(video, { timeoutMs: 0 })).rejects.toMatchObject({ code: 'file-missing' });
@@ -106,7 +106,7 @@ describe.concurrent('uploads', () => {
     const plain = await openReplica({ app: { ...album, files: undefined }, storage: memory() });
     const space = await plain.open('team');
     expect(() => files(space)).toThrow(expect.objectContaining({ code: 'files-off' }));
-    await plain.close();
+    await plain.close({ discard: true });
   });
 
   test('a ticket that ends on the way is replaced without a failure', async ({ expect, onTestFinished }) => {
@@ -169,7 +169,7 @@ describe.concurrent('reads', () => {
     await expect(before.photos.blob(photo, { timeoutMs: 200 })).rejects.toMatchObject({ code: 'file-hash-wrong' });
     world.meddle = async () => new Response('<h1>Bad Gateway</h1>', { status: 502 });
     await expect(before.photos.blob(photo, { timeoutMs: 0 })).rejects.toMatchObject({ code: 'files-unavailable' });
-    await before.replica.close();
+    await before.replica.close({ discard: true });
 
     world.meddle = undefined;
     const ann = await world.device({ storage, offline: true });
@@ -204,7 +204,7 @@ describe.concurrent('the cache', () => {
     const stop = ann.photos.keep((tx) => [tx.page.get('0')?.photo]);
     await until(() => expect(here(ann, ids)[0]).toBe(true));
     for (const id of ids) await ann.photos.blob(id).then(() => pause(2));
-    await ann.team.mutate.begin({ id: '0', photo: inConflict }).until('committed');
+    await ann.team.mutate.begin({ id: '0', photo: inConflict }).until('decided');
     ann.replica.goOffline();
     ann.team.mutate.put({ id: 'new', photo: inUpdate });
     const unsent = await ann.photos.add(content(100));
@@ -231,7 +231,7 @@ describe.concurrent('the cache', () => {
     await until(() => expect(here(before, ids)).toEqual([true, false]));
     await before.photos.blob(ids[1] ?? '');
     await pause(100);
-    await before.replica.close();
+    await before.replica.close({ discard: true });
 
     const { replica } = await world.replica({ storage, offline: true });
     await files(await replica.open('other'), { cacheBytes: 500 }).add(content(400));
@@ -264,7 +264,7 @@ describe.concurrent('the cache', () => {
   test('files go with forget, with the right to their space, and with destroyStorage', async ({ expect, onTestFinished }) => {
     const world = await deviceWorld({ onTestFinished });
     const { ids: [photo = ''], team } = await world.filled(150);
-    await team.mutate.put({ id: 'member guest' }).until('committed');
+    await team.mutate.put({ id: 'member guest' }).until('decided');
     const folder = join(world.folder, 'guest');
     const guest = await world.device({ user: 'guest', storage: file(folder) });
     await guest.photos.blob(photo);
@@ -357,12 +357,11 @@ test.concurrent('each tab adds, reads and keeps files, and the next leader tab g
   expect(third.replica.health.files?.unsynced).toBe(1);
   world.meddle = undefined;
   world.requests.length = 0;
-  await leaderTab.replica.close();
+  // A replica in memory can't know that these tabs share its store, and its upload is hanging.
+  await expect(leaderTab.replica.close()).rejects.toMatchObject({ code: 'close-unsaved', unconfirmed: { files: 1 } });
   await third.photos.stored(video);
   expect(world.requests).toEqual(['POST list', 'POST 3', 'POST list']);
   expect(await bytesOf(bobs.blob(video))).toEqual(bytes);
   await until(() => expect(here(third, [kept, video])).toEqual([true, false]));
-  // A replica in memory can't know that these tabs share its store, and its upload was hanging.
-  expect(leaderTab.reports).toEqual(['close-unsaved']);
-  expect([...second.reports, ...third.reports]).toEqual([]);
+  expect([...leaderTab.reports, ...second.reports, ...third.reports]).toEqual([]);
 });

@@ -21,7 +21,7 @@ test('a device that never had a deleted space sends only the files of updates th
   await new Promise((done) => world.node.command({ kind: 'delete-space', name }, done));
   const after = await add('after');
   ann.replica.goOnline();
-  expect(await before.receipt.until('committed')).toMatchObject({ code: 'space-deleted' });
+  expect(await before.receipt.until('decided')).toMatchObject({ code: 'space-deleted' });
   await ann.photos.stored(after.photo);
   await until(() => expect(ann.replica.health.files?.unsynced).toBe(0));
   expect(ann.photos.state(before.photo).server).toBe('missing');
@@ -42,7 +42,7 @@ test.for(['kept', 'dismissed at once'])('a file stays away from a deleted space 
   await new Promise((done) => world.node.command({ kind: 'delete-space', name }, done));
   const after = await send('after');
   ann.replica.goOnline();
-  expect(await before.receipt.until('committed')).toMatchObject({ code: 'space-deleted' });
+  expect(await before.receipt.until('decided')).toMatchObject({ code: 'space-deleted' });
   await ann.photos.stored(after.photo);
   await until(() => expect(ann.replica.health.files?.unsynced).toBe(0));
   expect(ann.photos.state(before.photo).server).toBe('missing');
@@ -54,7 +54,7 @@ test('a deleted space that the app does not open again loses its rows and files,
   const storage = memory();
   const before = await world.device({ storage });
   await before.photos.blob(photo);
-  await before.replica.close();
+  await before.replica.close({ discard: true });
   await new Promise((done) => world.node.command({ kind: 'delete-space', name }, done));
 
   const reports: string[] = [];
@@ -62,7 +62,7 @@ test('a deleted space that the app does not open again loses its rows and files,
     app: { ...album, access: undefined, files: { chunkBytes: CHUNK } }, storage, user: 'ann',
     sync: [server(world.url, { token: 'ann' })], onReport: ({ code }) => reports.push(code),
   });
-  onTestFinished(() => replica.close());
+  onTestFinished(() => replica.close({ discard: true }));
   await until(() => expect(replica.health.files?.hereBytes).toBe(150));
   await until(() => expect(replica.health.files?.hereBytes).toBe(0));
   replica.goOffline();

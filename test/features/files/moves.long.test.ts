@@ -40,7 +40,7 @@ async function board({ onTestFinished }: TestContext) {
   const bob = await stage.device('bob');
   const todo = await bob.open('todo');
   const photo = await files(todo).add(bytes);
-  await Promise.all([todo.mutate.put({ id: 'card', photo }).until('committed'), files(todo).stored(photo)]);
+  await Promise.all([todo.mutate.put({ id: 'card', photo }).until('decided'), files(todo).stored(photo)]);
   async function join(user: string) {
     const device = await stage.device(user, { storage: file(stage.path(user)) });
     const space = await device.open('todo');
@@ -73,7 +73,7 @@ test.concurrent('a file that is added and moved twice offline is shown at once, 
   await doing.mutate.move({ from: 'doing', to: 'done' }).until('saved');
   expect(await bytesOf(files(done).blob(photo))).toEqual(own);
   expect(done.health.files?.unsynced).toBe(1);
-  await device.close();
+  await device.close({ discard: true });
 
   await stage.device('ann', { storage: file(stage.path('ann')) });
   const seen = files(await bob.open('done'));
@@ -91,7 +91,7 @@ test.concurrent('a file follows a row whose move commits before the device has r
   const todo = await (await stage.device('ann', { storage })).open('todo');
   await todo.read(() => undefined);
   await until(() => expect(waiting).not.toEqual([]));
-  await todo.mutate.move({ from: 'todo', to: 'done' }).until('committed');
+  await todo.mutate.move({ from: 'todo', to: 'done' }).until('decided');
   chunks.notes = readNotes;
   for (const resume of waiting) resume();
 
@@ -104,7 +104,7 @@ test.concurrent('a rejected move gives the other space no file', async (context)
   const { bob, photo, join } = await board(context);
   const { device, todo } = await join('ann');
   const done = await bob.open('done');
-  await done.mutate.put({ id: 'card' }).until('committed');
+  await done.mutate.put({ id: 'card' }).until('decided');
   device.goOffline();
   todo.mutate.move({ from: 'todo', to: 'done' });
   await until(() => expect(device.health.files?.unsynced).toBe(1));
@@ -116,7 +116,7 @@ test.concurrent('a rejected move gives the other space no file', async (context)
 test.concurrent('an id that is only copied brings no file along, and the operator is told', async (context) => {
   const { stage, photo, join } = await board(context);
   const { device, todo } = await join('ann');
-  await todo.mutate.move({ from: 'todo', to: 'done', stays: true }).until('committed');
+  await todo.mutate.move({ from: 'todo', to: 'done', stays: true }).until('decided');
   expect(device.health.files).toMatchObject({ unsynced: 0, hereBytes: 0 });
   await until(() => expect(stage.log.findLast(({ event }) => event === 'files-absent')?.fields)
     .toMatchObject({ space: 'done', files: photo }));

@@ -36,18 +36,18 @@ test('the first upload of a cluster is stored while one of three nodes has not c
     const replica = await openReplica({
       app, user: 'ann', storage: memory(), sync: [server(urls, { token: 'dev:ann' })], onReport: () => undefined,
     });
-    onTestFinished(() => replica.close());
+    onTestFinished(() => replica.close({ discard: true }));
     return { replica, stopNodes, team: await replica.open('team') };
   }
 
   const before = await start(['a', 'b', 'c']);
-  await before.team.mutate.put({ id: 'first' }).until('committed');
-  await before.replica.close();
+  await before.team.mutate.put({ id: 'first' }).until('decided');
+  await before.replica.close({ discard: true });
   await before.stopNodes();
 
   const { team } = await start(['a', 'b']);
   const attachments = files(team);
   const file = await attachments.add(Uint8Array.of(1, 2, 3));
-  await team.mutate.put({ id: 'photo', file }).until('committed');
+  await team.mutate.put({ id: 'photo', file }).until('decided');
   await expect.poll(() => attachments.state(file).server, { timeout: 40_000 }).toBe('stored');
 }, 90_000);

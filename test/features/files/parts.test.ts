@@ -19,7 +19,7 @@ test('a file goes up in parts, and comes down through a cache that answers a par
   const ann = await openReplica({ app, user: 'ann', storage: memory(), sync: [server(url, { token: 'dev:ann' })] });
   const bob = await openReplica({ app, user: 'bob', storage: memory(), sync: [server(url, { token: 'dev:bob' })] });
   onTestFinished(async () => {
-    await Promise.all([ann.close(), bob.close()]);
+    await Promise.all([ann, bob].map((one) => one.close({ discard: true })));
     await node.close();
     rmSync(data, { recursive: true, force: true, maxRetries: 5 });
     vi.restoreAllMocks();
@@ -38,7 +38,7 @@ test('a file goes up in parts, and comes down through a cache that answers a par
   const bytes = content(BYTES);
   const team = await ann.open('team');
   const photo = await files(team).add(bytes);
-  await team.mutate.put({ id: 'cover', photo }).until('committed');
+  await team.mutate.put({ id: 'cover', photo }).until('decided');
   await files(team).stored(photo);
   const bobsTeam = await bob.open('team');
   await vi.waitUntil(() => bobsTeam.query((tx) => tx.page.has('cover')), { timeout: 30_000 });

@@ -5,15 +5,15 @@ import { bytesOf, content, deviceWorld, until } from './device-world.js';
 test('a file reaches the server again when its author is invited again and repeats the update', async ({ onTestFinished }) => {
   const invite = async (world: Awaited<ReturnType<typeof deviceWorld>>) => {
     const bob = await world.device({ user: 'bob' });
-    await bob.team.mutate.put({ id: 'member guest' }).until('committed');
+    await bob.team.mutate.put({ id: 'member guest' }).until('decided');
     return bob;
   };
   const before = await deviceWorld({ onTestFinished });
-  await (await invite(before)).replica.close();
+  await (await invite(before)).replica.close({ discard: true });
   const guest = await before.device({ user: 'guest' });
   const bytes = content(150);
   const photo = await guest.photos.add(bytes);
-  await guest.team.mutate.put({ id: 'door', photo }).until('committed');
+  await guest.team.mutate.put({ id: 'door', photo }).until('decided');
   await guest.photos.stored(photo);
   guest.replica.goOffline();
   await before.node.close();

@@ -21,7 +21,7 @@ async function signedIn() {
     .setProtectedHeader({ alg: 'HS256' }).setSubject('ann').setExpirationTime('30m').sign(Buffer.from(secret));
   const replica = await openReplica({ app, user: 'ann', storage: memory(), sync: [server(url, { token })] });
   onTestFinished(async () => {
-    await replica.close();
+    await replica.close({ discard: true });
     await node.close();
     rmSync(data, { recursive: true, force: true, maxRetries: 5 });
     vi.restoreAllMocks();

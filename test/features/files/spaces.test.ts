@@ -67,5 +67,5 @@ test('an unsent file stays for more than a week while an update of another space
   const replica = await openReplica({ app, storage });
   await until(() => expect(replica.health.files?.hereBytes).toBeLessThan(15));
   expect(replica.health.files?.hereBytes).toBe(7);
-  await replica.close();
+  await replica.close({ discard: true });
 });

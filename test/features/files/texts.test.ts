@@ -23,7 +23,7 @@ async function wikiWithImage() {
   const [id, unused] = [await files(wiki).add(bytes), await files(wiki).add(content(9))];
   const text = openText(wiki, 'write', 'pages/door');
   text.splice(0, 0, `The door: ![door](${id})`);
-  await Promise.all([text.flush()?.until('committed'), files(wiki).stored(id), files(wiki).stored(unused)]);
+  await Promise.all([text.flush()?.until('decided'), files(wiki).stored(id), files(wiki).stored(unused)]);
   return { stage, id, unused, bytes };
 }
 

@@ -49,7 +49,7 @@ describe.concurrent('a file that the server had before', () => {
     const bytes = content(150);
     const photo = await ann.photos.add(bytes);
     await ann.photos.stored(photo);
-    await ann.team.mutate.remove('0').until('committed');
+    await ann.team.mutate.remove('0').until('decided');
     await world.deleteUnnamed();
     // The other file has had its row, so it goes.
     await until(() => expect(ann.replica.health.files).toMatchObject({ unsynced: 0, hereBytes: 150 }));
@@ -67,7 +67,7 @@ describe.concurrent('a file that the server had before', () => {
     const ann = await world.device();
     await ann.photos.blob(photo, { timeoutMs: 30_000 });
     ann.replica.goOffline();
-    await team.mutate.remove('0').until('committed');
+    await team.mutate.remove('0').until('decided');
     await world.deleteUnnamed();
 
     if (what === 'adds and names') await ann.photos.add(bytes);
@@ -78,7 +78,7 @@ describe.concurrent('a file that the server had before', () => {
     const passed = new Promise<void>((done) => { pass = done; });
     world.meddle = (_what, send) => passed.then(send);
     ann.replica.goOnline();
-    await receipt.until('committed');
+    await receipt.until('decided');
     expect(unsynced(ann)).toBe(1);
     pass();
     expect(await world.fetched(photo)).toEqual(bytes);
@@ -98,7 +98,7 @@ describe.concurrent('cancel', () => {
     before.team.mutate.remove('second');
     expect([await before.photos.cancel(photo), unsynced(before)]).toEqual([true, 0]);
     expect(await waiting).toMatchObject({ code: 'upload-cancelled' });
-    await before.replica.close();
+    await before.replica.close({ discard: true });
 
     const ann = await world.device({ storage });
     await until(() => expect(ann.team.pending()).toEqual([]));
@@ -134,7 +134,7 @@ describe.concurrent('cancel', () => {
     await removal.until('saved');
     ann.team.mutate.put({ id: 'page', photo });
     await until(() => expect(unsynced(ann)).toBe(1));
-    await ann.replica.close();
+    await ann.replica.close({ discard: true });
     await world.replica({ storage });
     expect(await world.fetched(photo)).toEqual(bytes);
   });

@@ -25,7 +25,7 @@ async function start(options?: StageOptions) {
   const stage = await Stage.start(app, options);
   const anns = await stage.device('ann');
   const ann = await anns.open('desk');
-  await ann.mutate.add({ id: 'drill', name: 'Drill', count: 1 }).until('committed');
+  await ann.mutate.add({ id: 'drill', name: 'Drill', count: 1 }).until('decided');
   const store = `desk-${count++}`;
 
   async function newTab() {
@@ -33,7 +33,7 @@ async function start(options?: StageOptions) {
       app, name: `tab-${count++}`, url: stage.url, token: (user) => user, storage: () => indexedDb(store), onReport: () => undefined,
     });
     const replica = await client.open('ben');
-    onTestFinished(() => replica.close());
+    onTestFinished(() => replica.close({ discard: true }));
     const desk = await replica.open('desk');
     const refusals = watchRefusals(replica, desk, { forms });
     // Like a page, this hears of the list only through its subscription.
@@ -46,7 +46,7 @@ async function start(options?: StageOptions) {
 
   const ben = await newTab();
   await ben.desk.read(() => undefined);
-  const lock = (isLocked: boolean) => ann.mutate.lock({ id: 'drill', isLocked }).until('committed');
+  const lock = (isLocked: boolean) => ann.mutate.lock({ id: 'drill', isLocked }).until('decided');
   const mustHave = (row: object, id = 'drill') => expect.poll(() => ann.query((tx) => tx.tool.get(id)), PATIENT).toMatchObject(row);
 
   /** The server rejects these edits of Ben's, because the drill is locked for a while. */
@@ -68,7 +68,7 @@ describe('a draft', () => {
     const draft = openDraft(ben.desk, toolForm, 'drill');
     expect(draft.get()).toBe(draft.get());
     draft.get().set('name', 'Mine');
-    await edit(ann, { name: 'Drill', count: 1 }, { name: 'Theirs', count: 2 }).until('committed');
+    await edit(ann, { name: 'Drill', count: 1 }, { name: 'Theirs', count: 2 }).until('decided');
     await ben.desk.read(() => undefined);
     expect(draft.get()).toMatchObject({ values: { name: 'Mine', count: 2, tags: null }, unsaved: { name: 'Mine' } });
     expect(draft.get().save()).toEqual({ kind: 'clashing', fields: ['name'] });
@@ -119,10 +119,10 @@ describe('a draft', () => {
     first.save();
     first.set('tags', ['sharp']);
     first.save();
-    await ann.mutate.add({ id: 'other', name: 'Saw', count: 1 }).until('committed');
+    await ann.mutate.add({ id: 'other', name: 'Saw', count: 1 }).until('decided');
     ben.replica.goOnline();
     await ben.mustList('rejected not-unique', 'rejected removed');
-    await ben.replica.close();
+    await ben.replica.close({ discard: true });
 
     const tabs = [await newTab(), await newTab()] as const;
     for (const tab of tabs) await tab.mustList('rejected not-unique', 'rejected removed');
@@ -154,7 +154,7 @@ describe('a draft', () => {
     const { ann, ben } = await start();
     ben.replica.goOffline();
     ben.desk.mutate.add({ id: 'saw', name: 'Saw', count: 7 });
-    await ann.mutate.add({ id: 'other', name: 'Saw', count: 1 }).until('committed');
+    await ann.mutate.add({ id: 'other', name: 'Saw', count: 1 }).until('decided');
     ben.replica.goOnline();
     await ben.mustList('rejected not-unique');
     const draft = openDraft(ben.desk, toolForm, 'saw');
@@ -182,7 +182,7 @@ describe('a draft', () => {
     const { ben } = await start();
     const draft = openDraft(ben.desk, toolForm, 'drill');
     draft.get().set('name', 'Mine');
-    await ben.replica.close();
+    await ben.replica.close({ discard: true });
     expect([draft.get().unsaved, ben.refusals.get().list]).toEqual([{ name: 'Mine' }, []]);
   });
 
@@ -225,10 +225,10 @@ describe('a refusal', () => {
   test('stays redundant when its row changes again, in a new tab too, and is neither shown nor sent', async () => {
     const { ann, ben, newTab, lock, mustHave, refuse } = await start();
     await refuse([{ count: 1 }, { count: 2 }]);
-    await edit(ann, { count: 1 }, { count: 2 }).until('committed');
+    await edit(ann, { count: 1 }, { count: 2 }).until('decided');
     await ben.mustList('redundant locked');
     expect(ben.refusals.get().list).toMatchObject([{ canRetry: false, editable: undefined, canDismiss: true }]);
-    await edit(ann, { count: 2 }, { count: 1 }).until('committed');
+    await edit(ann, { count: 2 }, { count: 1 }).until('decided');
     await ben.desk.read(() => undefined);
     for (const tab of [ben, await newTab()]) await tab.mustList('redundant locked');
     expect(openDraft(ben.desk, countForm, 'drill').get()).toMatchObject({ values: { count: 1 }, refused: [] });
@@ -285,9 +285,9 @@ describe('a refusal', () => {
   test('is only waiting while a recovery may bring its row back', async () => {
     const { stage, anns, ann, ben, mustHave } = await start();
     const backup = await stage.backUp();
-    await ann.mutate.add({ id: 'saw', name: 'Saw', count: 1 }).until('committed');
+    await ann.mutate.add({ id: 'saw', name: 'Saw', count: 1 }).until('decided');
     await ben.desk.read(() => undefined);
-    await ben.desk.mutate.edit({ id: 'saw', from: { count: 1 }, to: { count: 2 } }).until('committed');
+    await ben.desk.mutate.edit({ id: 'saw', from: { count: 1 }, to: { count: 2 } }).until('decided');
     for (const replica of [anns, ben.replica]) replica.goOffline();
     await stage.restore(backup, '--recover');
     const kinds = new Set<string>();

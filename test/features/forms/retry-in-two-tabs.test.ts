@@ -50,7 +50,7 @@ function retryWith(stock: Space<typeof app>, count: number | undefined) {
   return conflict.retry(count);
 }
 
-const outcomesOf = (receipts: readonly Receipt[]) => Promise.all(receipts.map((receipt) => receipt.until('committed')));
+const outcomesOf = (receipts: readonly Receipt[]) => Promise.all(receipts.map((receipt) => receipt.until('decided')));
 
 /** Ben has two tabs, which both list his attempt to take three nails from an empty shelf. */
 async function start(name: 'take' | 'takeSome' = 'take') {
@@ -63,7 +63,7 @@ async function start(name: 'take' | 'takeSome' = 'take') {
       app, name: `${store}-${name}`, url: stage.url, token: (user) => user, storage: () => indexedDb(store), onReport: () => undefined,
     });
     const replica = await client.open('ben');
-    onTestFinished(() => replica.close());
+    onTestFinished(() => replica.close({ discard: true }));
     return replica.open('stock');
   }
 
@@ -71,11 +71,11 @@ async function start(name: 'take' | 'takeSome' = 'take') {
   async function mustList(count: number) {
     for (const tab of tabs) await expect.poll(() => [tab.pending().length, tab.conflicts.length], PATIENT).toEqual([0, count]);
   }
-  await tabs[0].mutate[name](3).until('committed');
+  await tabs[0].mutate[name](3).until('decided');
   await mustList(1);
-  const fill = (count: number) => ann.mutate.fill(count).until('committed');
+  const fill = (count: number) => ann.mutate.fill(count).until('decided');
   const left = () => ann.read((tx) => tx.shelf.get('nails')?.count);
-  const retryInBoth = () => Promise.all(tabs.map(retryIn).map((receipt) => receipt.until('committed')));
+  const retryInBoth = () => Promise.all(tabs.map(retryIn).map((receipt) => receipt.until('decided')));
 
   /** Leaves ten nails on the shelf, and one conflict of this kind in both tabs. */
   async function prepare(kind: string) {
@@ -84,7 +84,7 @@ async function start(name: 'take' | 'takeSome' = 'take') {
     if (kind === 'rejected') return;
     const backup = await stage.backUp();
     tabs[0].conflicts[0]?.dismiss();
-    await tabs[0].mutate.take(3).until('committed');
+    await tabs[0].mutate.take(3).until('decided');
     await stage.restore(backup);
     for (const tab of tabs) await expect.poll(() => tab.conflicts, PATIENT).toMatchObject([{ outcome: { kind } }]);
   }
@@ -117,7 +117,7 @@ describe('a conflict that two tabs retry at once', () => {
     await retryInBoth();
     await stage.restore(backup);
     await mustList(2);
-    await Promise.all(tabs[0].conflicts.map((conflict) => conflict.retry().until('committed')));
+    await Promise.all(tabs[0].conflicts.map((conflict) => conflict.retry().until('decided')));
     expect(await left()).toBe(7);
   });
 
@@ -134,7 +134,7 @@ describe('a conflict that two tabs retry at once', () => {
     const backup = await stage.backUp();
     tabs[0].conflicts[0]?.dismiss();
     await fill(10);
-    await tabs[0].mutate.take(3).until('committed');
+    await tabs[0].mutate.take(3).until('decided');
     await stage.restore(backup);
     for (const tab of tabs) await expect.poll(() => tab.conflicts, PATIENT).toMatchObject([{ outcome: { kind: 'rolled-back' } }]);
     expect(await retryInBoth()).toMatchObject([{ code: 'too-few' }, { code: 'too-few' }]);
@@ -148,7 +148,7 @@ describe('a conflict that two tabs retry at once', () => {
 describe('a further retry', () => {
   test('runs with other arguments after the first was rejected, or has ended with an alternative', async () => {
     const { tabs: [tab], fill, left } = await start('takeSome');
-    expect(await retryWith(tab, 4).until('committed')).toMatchObject({ kind: 'rejected' });
+    expect(await retryWith(tab, 4).until('decided')).toMatchObject({ kind: 'rejected' });
     await fill(2);
     expect(await retryWith(tab, 3).until('committed')).toMatchObject({ kind: 'alternative' });
     await fill(10);
@@ -160,7 +160,7 @@ describe('a further retry', () => {
     const { stage, tabs: [tab], fill, left, mustList } = await start();
     await fill(10);
     const backup = await stage.backUp();
-    await retryWith(tab, 1).until('committed');
+    await retryWith(tab, 1).until('decided');
     await stage.restore(backup);
     await mustList(1);
     expect(await retryWith(tab, 2).until('committed')).toEqual(APPLIED);
@@ -174,7 +174,7 @@ describe('a further retry', () => {
     const backup = await stage.backUp();
     expect(await tab.mutate.takeSome(3).until('committed')).toMatchObject({ kind: 'alternative' });
     await fill(10);
-    await retryIn(tab).until('committed');
+    await retryIn(tab).until('decided');
     await stage.restore(backup);
     await mustList(2);
     await fill(10);
@@ -216,7 +216,7 @@ test('an update that two tabs each undo and redo at once stands once', async () 
   const { tabs, fill, left } = await start();
   await fill(10);
   const taken = tabs[0].mutate.take(3);
-  await taken.until('committed');
+  await taken.until('decided');
   await expect.poll(() => tabs[1].receipt(taken.id)?.stage, PATIENT).toBe('committed');
   const undos = tabs.map((tab) => (tab.receipt(taken.id) ?? expect.unreachable()).undo());
   expect(await outcomesOf(undos.map((undo) => undo.undo()))).toEqual([APPLIED, ALREADY_RETRIED]);

@@ -9,7 +9,7 @@ async function annsPage() {
   const client = newTab();
   const replica = await client.open('ann');
   const team = await replica.open('team');
-  await team.mutate.add('milk').until('committed');
+  await team.mutate.add('milk').until('decided');
   const dialogs = { confirmLoss: vi.fn(() => false), onError: vi.fn() };
   return { stage, client, replica, dialogs };
 }
@@ -38,6 +38,6 @@ test('a logout asks while offline, because a restore may have lost synced work',
 
 test('a logout asks if the replica is closed, because nothing has reached the server', async () => {
   const { client, replica, dialogs } = await annsPage();
-  await replica.close();
+  await replica.close({ discard: true });
   expect(await clearDevice(client, 'ann', dialogs)).toBe(false);
 });

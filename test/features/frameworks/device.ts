@@ -26,7 +26,7 @@ export async function newDevice(options?: StageOptions) {
       onReport: ({ code }) => reports.push(code), ...more,
     });
     onTestFinished(async () => {
-      for (const user of ['ann', 'ben']) await client.replicaOf(user)?.close();
+      for (const user of ['ann', 'ben']) await client.replicaOf(user)?.close({ discard: true });
     });
     return client;
   }
@@ -34,7 +34,7 @@ export async function newDevice(options?: StageOptions) {
   const openReplicas = (): number => browser.held.filter((name) => name.includes(prefix) && name.includes(':seat:')).length;
   /** Adds a todo from another device. */
   async function addElsewhere(space: string, id: string): Promise<void> {
-    await (await (await stage.device('cy')).open(space)).mutate.add(id).until('committed');
+    await (await (await stage.device('cy')).open(space)).mutate.add(id).until('decided');
   }
   return { stage, storage, reports, newTab, openReplicas, addElsewhere };
 }

@@ -59,7 +59,7 @@ describe.each(Object.entries(FRAMEWORKS))('in %s', (_name, mount) => {
     const { home } = await annsHome();
     const page = show('z', ({ useLive }, start) => useLive(() => home, (tx) => ids(tx).filter((id) => id.startsWith(start()))));
     await page.mustShow([]);
-    await home.mutate.add('milk').until('committed');
+    await home.mutate.add('milk').until('decided');
     page.set('m');
     await page.mustShow(['milk']);
     home.mutate.add('mint');
@@ -71,16 +71,16 @@ describe.each(Object.entries(FRAMEWORKS))('in %s', (_name, mount) => {
     const query = vi.fn((tx: Parameters<typeof ids>[0]) => ids(tx).filter((id) => id === 'milk'));
     const page = show(null, ({ useLive }) => useLive(() => home, query));
     await page.mustShow([]);
-    await home.mutate.add('first').until('committed');
+    await home.mutate.add('first').until('decided');
     const renders = page.rendered.length;
     query.mockClear();
     for (let id = 0; id < 100; id++) home.mutate.add(String(id));
-    await home.mutate.add('last').until('committed');
+    await home.mutate.add('last').until('decided');
     expect(query.mock.calls.length).toBeLessThan(10);
     expect(page.rendered).toHaveLength(renders);
     page.unmount();
     query.mockClear();
-    await home.mutate.add('milk').until('committed');
+    await home.mutate.add('milk').until('decided');
     expect(query).not.toHaveBeenCalled();
   });
 
@@ -104,7 +104,7 @@ describe.each(Object.entries(FRAMEWORKS))('in %s', (_name, mount) => {
     const page = show(null, ({ useLive }) => useLive(() => home, ids));
     home.mutate.add('milk');
     await page.mustShow(['milk']);
-    await replica.close();
+    await replica.close({ discard: true });
     await destroyStorage(storage('ann'));
     await page.mustShow([]);
   });
@@ -252,7 +252,7 @@ describe.each(Object.entries(FRAMEWORKS))('in %s', (_name, mount) => {
 
   if (_name !== 'React') test.each([true, false])('a form that writes into a row changes no data (dev: %s)', async (dev) => {
     const home = await (await (await newDevice()).newTab({ dev }).open('ann')).open('home');
-    await home.mutate.add('milk').until('committed');
+    await home.mutate.add('milk').until('decided');
     const page = show(null, ({ useLive }) => useLive(() => home, (tx) => tx.todo.all()));
     const milk = { id: 'milk', by: 'ann' };
     await page.mustShow([milk]);
@@ -264,7 +264,7 @@ describe.each(Object.entries(FRAMEWORKS))('in %s', (_name, mount) => {
 
   test.each(['this', 'another'])('after a sign-out in %s tab, no hook has rows until the next login', async (where) => {
     const { client, replica, home, newTab, openReplicas } = await annsHome();
-    await home.mutate.add('milk').until('committed');
+    await home.mutate.add('milk').until('decided');
     const page = show<{ user?: string }>({ user: 'ann' }, ({ useReplica, useLive, useQuery }, props) => {
       const options = () => ({ spaces: ['home'], server: ['in HTML'] });
       const followed = useQuery(useReplica(client, () => props().user), 'list', options);
@@ -300,8 +300,8 @@ describe.each(Object.entries(FRAMEWORKS))('in %s', (_name, mount) => {
 
   test("the server's value gives way to the device's rows offline, and belongs to its question", async () => {
     const { stage, client, replica, home } = await annsHome();
-    await home.mutate.add('later').until('committed');
-    await replica.close();
+    await home.mutate.add('later').until('decided');
+    await replica.close({ discard: true });
     await stage.stop();
     const tab = await client.open('ann');
     const page = show({ spaces: ['home'], args: '' }, ({ useQuery }, props) => {
@@ -321,8 +321,8 @@ describe.each(Object.entries(FRAMEWORKS))('in %s', (_name, mount) => {
 
   test("the server's value gives way to the device's rows while the first connection still hangs", async () => {
     const { newTab, replica, home } = await annsHome();
-    await home.mutate.add('later').until('committed');
-    await replica.close();
+    await home.mutate.add('later').until('decided');
+    await replica.close({ discard: true });
     let attempts = 0;
     const tab = await newTab({ token: () => new Promise(() => { attempts += 1; }) }).open('ann');
     await tab.open('home');
@@ -348,7 +348,7 @@ describe.each(Object.entries(FRAMEWORKS))('in %s', (_name, mount) => {
 
   test("the server's value stays in a second tab until the server has answered", async () => {
     const { newTab, home, addElsewhere } = await annsHome();
-    await home.mutate.add('a').until('committed');
+    await home.mutate.add('a').until('decided');
     home.close();
     await addElsewhere('home', 'b');
     const client = newTab();
@@ -371,7 +371,7 @@ describe.each(Object.entries(FRAMEWORKS))('in %s', (_name, mount) => {
       'JSON': show(null, ({ useLive }) => useLive(() => home, (tx) => ids(tx).map((id) => JSON.parse(id)))),
     };
     await pages.JSON.mustShow([]);
-    await home.mutate.add('milk').until('committed');
+    await home.mutate.add('milk').until('decided');
     for (const [message, { errors }] of Object.entries(pages)) {
       await expect.poll(() => errors.join(), OFTEN).toContain(message);
       errors.length = 0;

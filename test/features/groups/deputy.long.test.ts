@@ -146,19 +146,19 @@ describe.concurrent('the deputy of a group', () => {
     await bob.group.takeOver();
     vi.spyOn(world.wires, 'reaches').mockReturnValue(true);
     await world.link(bob, cat);
-    expect((await missed.until('committed')).kind).not.toBe('rejected');
+    expect((await missed.until('decided')).kind).not.toBe('rejected');
     await cat.book('pink');
     expect(conflictsOf(cat)).toEqual([]);
   });
 
   scene('keeps spaces that its app never opens, and says which ones it lacks', async (world) => {
     const [ann, bob, cat] = await three(world);
-    await (await cat.replica.open('early')).mutate.book({ room: 'one' }).until('committed');
+    await (await cat.replica.open('early')).mutate.book({ room: 'one' }).until('decided');
     await vi.waitFor(async () => expect(await bob.replica.stored()).toContain('early'), 180_000);
     world.wires.keepApart('ann', 'bob');
     // Cat can pass her own space on, but only the primary has the other one.
-    await (await cat.replica.open('passed-on')).mutate.book({ room: 'one' }).until('committed');
-    await (await ann.replica.open('late')).mutate.book({ room: 'two' }).until('committed');
+    await (await cat.replica.open('passed-on')).mutate.book({ room: 'one' }).until('decided');
+    await (await ann.replica.open('late')).mutate.book({ room: 'two' }).until('decided');
     await has(bob, { lacks: ['late'] });
     await world.close(ann);
     await expect(bob.group.takeOver()).rejects.toThrow(/lacks commits of 'late'/);
@@ -166,7 +166,7 @@ describe.concurrent('the deputy of a group', () => {
     await bob.group.takeOver({ force: true });
     for (const name of ['early', 'passed-on']) {
       const kept = await bob.replica.open(name);
-      expect((await kept.mutate.book({ room: 'one' }).until('committed')).kind, name).toBe('rejected');
+      expect((await kept.mutate.book({ room: 'one' }).until('decided')).kind, name).toBe('rejected');
     }
     vi.spyOn(world.wires, 'reaches').mockReturnValue(true);
     const returned = await world.device('ann', ann.disks);
@@ -278,14 +278,14 @@ describe.concurrent('the deputy of a group', () => {
     const [first, bob] = await three(world);
     // Ann does not open this space, so only Bob can be ahead.
     const other = await bob.replica.open('other');
-    await other.mutate.book({ room: 'one' }).until('committed');
+    await other.mutate.book({ room: 'one' }).until('decided');
     await first.group.nameDeputy('bob');
     await world.close(first);
     // The server releases its store a moment after the replica has closed.
     const restore = await vi.waitFor(() => backUp(first.disks.primary), 180_000);
     let ann = await world.device('ann', first.disks);
     await world.link(ann, bob);
-    await other.mutate.book({ room: 'two' }).until('committed');
+    await other.mutate.book({ room: 'two' }).until('decided');
     await world.close(ann);
     ann.disks.primary = await restore();
 

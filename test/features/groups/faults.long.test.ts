@@ -187,7 +187,7 @@ describe('a group', { timeout: 240_000 }, () => {
         app, storage: disks.replica, dev: false, onReport: () => undefined,
         sync: [server(url, { token: name }), near],
       });
-      onTestFinished(() => replica.close());
+      onTestFinished(() => replica.close({ discard: true }));
       const team = await replica.open('team');
       expect((await team.mutate.book({ room: name }).until('committed')).kind).toBe('applied');
       await eventually(() => replica.peers.isCertified).toBe(true);

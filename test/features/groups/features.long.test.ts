@@ -34,11 +34,11 @@ describe('in a group', () => {
     const spaces: SpaceRights = { 'desk/*': 'rw', 'jobs': 'all', 'club/*': 'ask' };
     await ann.trip.admit(await bob.trip.join(await ann.trip.invite({ user: 'bob', spaces })));
   });
-  afterAll(() => Promise.all([ann.replica.close(), bob.replica.close()]));
+  afterAll(() => Promise.all([ann.replica, bob.replica].map((one) => one.close({ discard: true }))));
 
   it('an update writes to several spaces, and a member with the right `all` runs its job', async () => {
     const desk = await ann.replica.open('desk/1');
-    await desk.mutate.order({ id: 'cake', title: 'Cake', queue: 'jobs' }).until('committed');
+    await desk.mutate.order({ id: 'cake', title: 'Cake', queue: 'jobs' }).until('decided');
     const [stop, delivered] = [new AbortController(), new Array<string>()];
     const deliver = (title: string): void => void delivered.push(title);
     const working = work(await bob.replica.open('jobs'), { deliver }, { signal: stop.signal });
@@ -51,8 +51,8 @@ describe('in a group', () => {
     const [mine, theirs] = [await ann.replica.open('desk/1'), await bob.replica.open('desk/1')];
     theirs.presence.set('here');
     await eventually(() => mine.presence.others.map(({ user }) => user)).toEqual(['bob']);
-    await (await ann.replica.open('private')).mutate.put({ id: 'a', title: 'a' }).until('committed');
-    await theirs.mutate.put({ id: 'b', title: 'b' }).until('committed');
+    await (await ann.replica.open('private')).mutate.put({ id: 'a', title: 'a' }).until('decided');
+    await theirs.mutate.put({ id: 'b', title: 'b' }).until('decided');
     const { names } = await bob.replica.spaces('*', PATIENT);
     expect(names).toContain('desk/1');
     expect(names).not.toContain('private');
@@ -60,7 +60,7 @@ describe('in a group', () => {
 
   it('the primary answers the named queries of a member', async () => {
     const live = openQuery(bob.replica, 'titles', { spaces: ['desk/old', 'private'] });
-    await (await ann.replica.open('desk/old')).mutate.put({ id: 'a', title: 'Old' }).until('committed');
+    await (await ann.replica.open('desk/old')).mutate.put({ id: 'a', title: 'Old' }).until('decided');
     await eventually(() => live.get()).toMatchObject({ value: ['Old'], missing: ['private'], error: { code: 'forbidden' } });
     live.close();
   });
@@ -69,24 +69,24 @@ describe('in a group', () => {
     const room = await bob.replica.open('club/room');
     await eventually(() => room.health.stalled?.code).toBe('access-ended');
     await room.close();
-    await (await ann.replica.open('club')).mutate.put({ id: 'bob', title: 'rw' }).until('committed');
+    await (await ann.replica.open('club')).mutate.put({ id: 'bob', title: 'rw' }).until('decided');
     const hall = await bob.replica.open('club/hall');
     expect(await hall.mutate.put({ id: 'a', title: 'a' }).until('committed')).toEqual({ kind: 'applied' });
   });
 
   it('the past and reports fail with history-off, and files with files-off', async () => {
     const desk = await bob.replica.open('desk/2');
-    await desk.mutate.put({ id: 'a', title: 'a' }).until('committed');
+    await desk.mutate.put({ id: 'a', title: 'a' }).until('decided');
     const off = { code: 'history-off' };
     await expect(bob.replica.read(['desk/2'], () => 0, { at: Date.now() })).rejects.toMatchObject(off);
     await expect(runReport(bob.replica, 'money', { spaces: 'desk/*' })).rejects.toMatchObject(off);
     const id = await files(desk).add(new Blob(['photo']));
-    await desk.mutate.put({ id: 'photo', title: id }).until('committed');
+    await desk.mutate.put({ id: 'photo', title: id }).until('decided');
     await eventually(() => JSON.stringify([bob.reports, files(desk).state(id)])).toContain('files-off');
   });
 
   it("destroyStorage deletes the primary's commits, too, so the device can found another group", async () => {
-    await ann.replica.close();
+    await ann.replica.close({ discard: true });
     await destroyStorage(indexedDb('ann'));
     ann = await open('ann');
     expect(ann.trip.state.role).toBe('none');

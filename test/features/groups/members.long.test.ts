@@ -29,7 +29,7 @@ describe('the members of a group', () => {
     await ann.group.admit(await phone.group.join(await ann.group.invite({ user: 'bob', spaces: { team: 'r' } })));
     await eventually(() => phone.bookings()).toEqual(['red: bob']);
 
-    const outcome = await bob.team.mutate.book({ room: 'blue' }).until('committed');
+    const outcome = await bob.team.mutate.book({ room: 'blue' }).until('decided');
     expect(outcome).toEqual({ kind: 'rejected', code: 'forbidden' });
     expect(ann.bookings()).toEqual(['red: bob']);
   });
@@ -159,7 +159,7 @@ describe('the members of a group', () => {
     const disks = new Disks();
     const before = await openReplica({ app, storage: disks.replica });
     (await before.open('team')).mutate.book({ room: 'blue' });
-    await before.close();
+    await before.close({ discard: true });
     await world.admit(ann, await world.device('bob', disks));
     await eventually(() => ann.bookings()).toEqual(['blue: bob']);
   });

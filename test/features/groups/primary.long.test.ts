@@ -22,7 +22,7 @@ describe('the primary of a group', () => {
     const late = bob.team.mutate.book({ room: 'blue' });
     expect(await ann.book('blue')).toBe('applied');
     await world.link(bob, ann);
-    expect(await late.until('committed')).toMatchObject({ kind: 'rejected', code: 'taken' });
+    expect(await late.until('decided')).toMatchObject({ kind: 'rejected', code: 'taken' });
     expect(bob.bookings()).toEqual(['blue: ann', 'red: bob']);
   });
 
@@ -56,7 +56,7 @@ describe('the primary of a group', () => {
     expect(waiting.stage).not.toBe('committed');
 
     ann.disks.primary.isFull = false;
-    expect([(await waiting.until('committed')).kind, await cal.book('red')]).toEqual(['applied', 'applied']);
+    expect([(await waiting.until('decided')).kind, await cal.book('red')]).toEqual(['applied', 'applied']);
     await eventually(() => [ann, bob, cal].map((one) => one.group.state.error))
       .toEqual([undefined, undefined, undefined]);
   });
@@ -112,7 +112,7 @@ describe('the primary of a group', () => {
       const replica = await openReplica({ app, storage: file(path('data')), sync: [trip, near], dev: true });
       onTestFinished(() => replica.close());
       const team = await replica.open('team');
-      const book = async (room: string) => (await team.mutate.book({ room }).until('committed')).kind;
+      const book = async (room: string) => (await team.mutate.book({ room }).until('decided')).kind;
       return { trip, replica, book };
     };
     let [office, ann] = [await open('office'), await open('ann')];
@@ -123,7 +123,7 @@ describe('the primary of a group', () => {
     // The address follows the certificate, and comes before this commit.
     await ann.book('white');
 
-    await Promise.all([ann.replica.close(), office.replica.close()]);
+    await Promise.all([ann.replica, office.replica].map((one) => one.close({ discard: true })));
     [office, ann] = [await open('office'), await open('ann')];
     expect([await ann.book('red'), await ann.book('blue')]).toEqual(['rejected', 'applied']);
     expect(office.trip.state.error).toBeUndefined();

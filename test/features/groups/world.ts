@@ -65,7 +65,7 @@ export class Device {
 
   /** Books a room, and returns the kind of the final outcome. */
   async book(room: string): Promise<string> {
-    return (await this.team.mutate.book({ room }).until('committed')).kind;
+    return (await this.team.mutate.book({ room }).until('decided')).kind;
   }
 
   /** Such as `['blue: ann']`. */
@@ -138,7 +138,7 @@ export class World {
 
   async close(device: Device): Promise<void> {
     this.#devices.delete(device);
-    await device.replica.close();
+    await device.replica.close({ discard: true });
     if (![...this.#devices].some(({ name }) => name === device.name)) this.wires.cut(device.name);
   }
 

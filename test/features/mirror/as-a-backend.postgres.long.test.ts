@@ -113,7 +113,7 @@ describe.concurrent('the copy', () => {
     await sql("update orders set own = 'ours'");
     await move('b', shown);
     await has('a1ours b2ours');
-    await shop.mutate.edit({ put: [order('c')] }).until('committed');
+    await shop.mutate.edit({ put: [order('c')] }).until('decided');
     await has('a1ours b2ours c1');
     await expect.poll(() => sql(`select direction from mirror_${name}.failure`), PATIENT).toEqual([]);
     await stop();
@@ -182,7 +182,7 @@ describe.concurrent('the copy', () => {
     await context.expect.poll(stored, PATIENT).toHaveLength(1);
     await stop();
     for (const product of [2, 3]) {
-      await shop.mutate.edit({ put: [order('a', product, { remark: '\u{1F514} \\ud83d \ud83d' })] }).until('committed');
+      await shop.mutate.edit({ put: [order('a', product, { remark: '\u{1F514} \\ud83d \ud83d' })] }).until('decided');
     }
     start();
     await context.expect.poll(stored, PATIENT).toEqual([{ product: 3, remark: '\u{1F514} \\ud83d \uFFFD' }]);
@@ -253,7 +253,7 @@ describe.concurrent('the copy', () => {
     shop.mutate.edit({ put: [order('c')] });
     await has('a c');
     await stop();
-    await (await admin.open(other)).mutate.edit({ remove: ['a'] }).until('committed');
+    await (await admin.open(other)).mutate.edit({ remove: ['a'] }).until('decided');
     start();
     await has('c');
   });

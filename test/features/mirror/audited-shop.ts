@@ -28,7 +28,7 @@ export async function open({ onTestFinished, expect }: TestContext, options: Sta
     const pool = new pg.Pool({ connectionString: url }).on('error', () => undefined);
     const [replica, end] = [await stage.device('backend', { app, dev: false }), new AbortController()];
     const ended = mirror(replica, pool, { ...usual, ...more, signal: end.signal })
-      .finally(() => Promise.all([replica.close(), pool.end()]));
+      .finally(() => Promise.all([replica.close({ discard: true }), pool.end()]));
     const stop = () => (end.abort(), ended);
     onTestFinished(stop);
     return stop;
@@ -36,7 +36,7 @@ export async function open({ onTestFinished, expect }: TestContext, options: Sta
   const shopOf = async (user: string) => {
     const device = await stage.device(user, { app, dev: false });
     const shop = await device.open('shop/1');
-    const edit = (put: Order[], remove: string[] = []) => shop.mutate.edit({ put, remove }).until('committed');
+    const edit = (put: Order[], remove: string[] = []) => shop.mutate.edit({ put, remove }).until('decided');
     return { device, shop, edit };
   };
   const status = (url = postgres.url) => {

@@ -103,7 +103,7 @@ test.concurrent.for([
       receipts.push(random.uint32() % 4 === 0 ? shop.mutate.cancel(id) : shop.mutate.order({ id, product: 1, amount: ++orders }));
       await sleep(60);
     }
-    await Promise.all(receipts.map((receipt) => receipt.until('committed')));
+    await Promise.all(receipts.map((receipt) => receipt.until('decided')));
   };
 
   /** Waits until a new write has crossed in each direction. */

@@ -38,7 +38,7 @@ describe.concurrent('the mirror destroys no data', () => {
     const { expect } = context;
     const { sql, start, shop, equal, status, name, pool } = await prepare(context, SOME);
     let stop = start();
-    await shop.mutate.order(order('a')).until('committed');
+    await shop.mutate.order(order('a')).until('decided');
     await equal();
     await stop();
     await sql('alter table orders add remark text');
@@ -52,7 +52,7 @@ describe.concurrent('the mirror destroys no data', () => {
     const other = await Site.start();
     context.onTestFinished(() => other.close());
     const stranger = await other.connect('backend', { '*': 'all' });
-    await (await stranger.open(shop.id)).mutate.edit({ remove: ['none'] }).until('committed');
+    await (await stranger.open(shop.id)).mutate.edit({ remove: ['none'] }).until('decided');
     stop = start({}, pool, stranger);
     await kept(/lacks some of those in orders and items/);
     await stop();
@@ -60,7 +60,7 @@ describe.concurrent('the mirror destroys no data', () => {
 
     start();
     await expect.poll(status, PATIENT).toMatchObject({ failed: 0, uncomparedSpaces: 0 });
-    await shop.mutate.cancel('a').until('committed');
+    await shop.mutate.cancel('a').until('decided');
     await equal();
   });
 
@@ -87,7 +87,7 @@ describe.concurrent('the mirror destroys no data', () => {
     const { expect } = context;
     const { sql, start, shop, device, name, status, equal } = await prepare(context);
     start();
-    await shop.mutate.order(order('a')).until('committed');
+    await shop.mutate.order(order('a')).until('decided');
     await equal();
     const spaces = [shop, await device.open(`${name}/2`)];
     for (const id of ['["a", 1]', '["a","1"]', '[ "a",1]']) {
@@ -308,7 +308,7 @@ describe.concurrent('the mirror is not wrong or stuck in silence', () => {
     // These would refuse a deletion.
     await sql("insert into items values ('a', 1), ('b', 1)");
     await stop();
-    for (const put of commits) await shop.mutate.edit({ put }).until('committed');
+    for (const put of commits) await shop.mutate.edit({ put }).until('decided');
     start();
     await context.expect.poll(stored, PATIENT).toEqual([{ rows: 'a2 b1' }]);
   });
@@ -388,7 +388,7 @@ describe.concurrent('the mirror is not wrong or stuck in silence', () => {
     await expect.poll(stored, PATIENT).toEqual([{ hex: '00ff', remark: 'soon', state: 'done', own: null }]);
     await stop();
     await sql("update orders set own = 'ours'");
-    await shop.mutate.edit({ put: [order('a')] }).until('committed');
+    await shop.mutate.edit({ put: [order('a')] }).until('decided');
     start();
     await expect.poll(stored, PATIENT).toEqual([{ hex: null, remark: null, state: 'open', own: 'ours' }]);
     shop.mutate.edit({ put: [order('a', 1, { hex: '00', into: 'remark' })] });

@@ -241,7 +241,7 @@ describe.concurrent('from the devices to the database', () => {
     const { expect } = context;
     const { sql, start, status, said, equal, shop, device, name } = await prepare(
       context, `${SOME} alter table orders add foreign key (product) references products;`);
-    for (const product of [1, 99, 2]) await shop.mutate.order({ id: `o${product}`, product, amount: 1 }).until('committed');
+    for (const product of [1, 99, 2]) await shop.mutate.order({ id: `o${product}`, product, amount: 1 }).until('decided');
     start();
     await expect.poll(() => said('mirror-row-refused')).toMatch(/row "o99" of 'order' in '\w+\/1' to orders: .*foreign key.*Correct or delete/);
     (await device.open(`${name}/2`)).mutate.order({ id: "x'); --", product: 3, amount: 1 });
@@ -249,7 +249,7 @@ describe.concurrent('from the devices to the database', () => {
     expect(await status()).toMatchObject({ failures: [{ table: 'item' }, { direction: 'write', table: 'order', key: 'o99', code: 'mirror-row-refused' }] });
     await sql("insert into products values (99, '1')");
     await equal();
-    await shop.mutate.cancel('o1').until('committed');
+    await shop.mutate.cancel('o1').until('decided');
     await equal();
     expect(await status()).toMatchObject({ failed: 0 });
   });
@@ -271,8 +271,8 @@ describe.concurrent('from the devices to the database', () => {
     const { sql, start, said, shop, device, name, equal } = await prepare(context, "insert into orders values ('own', 1, 7);");
     const other = await device.open(`${name}/2`);
     const stop = start();
-    await shop.mutate.order({ id: 'a', product: 1, amount: 1 }).until('committed');
-    await other.mutate.order({ id: 'b', product: 1, amount: 2 }).until('committed');
+    await shop.mutate.order({ id: 'a', product: 1, amount: 1 }).until('decided');
+    await other.mutate.order({ id: 'b', product: 1, amount: 2 }).until('decided');
     await equal();
     other.mutate.order({ id: 'a', product: 1, amount: 666 });
     shop.mutate.order({ id: 'own', product: 1, amount: 666 });
@@ -283,8 +283,8 @@ describe.concurrent('from the devices to the database', () => {
     // The spaces swap their orders, so each needs a key that the other has in the database.
     shop.mutate.cancel('own');
     shop.mutate.cancel('a');
-    await other.mutate.cancel('b').until('committed');
-    await shop.mutate.order({ id: 'b', product: 1, amount: 3 }).until('committed');
+    await other.mutate.cancel('b').until('decided');
+    await shop.mutate.order({ id: 'b', product: 1, amount: 3 }).until('decided');
     start();
     await equal();
     expect(await sql('select id from orders where space is null')).toEqual([{ id: 'own' }]);
@@ -293,10 +293,10 @@ describe.concurrent('from the devices to the database', () => {
   test('a new order can have the unique value of one that the same change deletes', async (context) => {
     const { start, shop, equal } = await prepare(context, 'alter table orders add unique (product);');
     start();
-    await shop.mutate.order({ id: 'a', product: 1, amount: 1 }).until('committed');
+    await shop.mutate.order({ id: 'a', product: 1, amount: 1 }).until('decided');
     await equal();
     shop.mutate.order({ id: 'b', product: 1, amount: 1 });
-    await shop.mutate.cancel('a').until('committed');
+    await shop.mutate.cancel('a').until('decided');
     await equal();
   });
 
@@ -304,7 +304,7 @@ describe.concurrent('from the devices to the database', () => {
     const { expect } = context;
     const { sql, start, shop, equal, said, name } = await prepare(context);
     start();
-    await shop.mutate.order({ id: 'a', product: 1, amount: 1 }).until('committed');
+    await shop.mutate.order({ id: 'a', product: 1, amount: 1 }).until('decided');
     await equal();
     const version = await sql('select xmin from orders');
     await sql(`truncate items; update mirror_${name}.state set requests = requests + 1`);
@@ -318,7 +318,7 @@ describe.concurrent('from the devices to the database', () => {
   test('the rows of a deleted space leave the database', async (context) => {
     const { sql, start, shop, equal } = await prepare(context);
     start();
-    await shop.mutate.order({ id: 'a', product: 1, amount: 1 }).until('committed');
+    await shop.mutate.order({ id: 'a', product: 1, amount: 1 }).until('decided');
     await equal();
     await oxbow('space', 'delete', shop.id, '--yes', ...site.door);
     await context.expect.poll(() => sql('select from orders')).toEqual([]);
@@ -358,14 +358,14 @@ describe.concurrent('a mirror', () => {
     start();
     await equal();
     for (const how of ['put', 'update', 'delete'] as const) {
-      expect(await shop.mutate.cheat(how).until('committed')).toMatchObject({ kind: 'rejected', detail: { code: 'table-mirrored' } });
+      expect(await shop.mutate.cheat(how).until('decided')).toMatchObject({ kind: 'rejected', detail: { code: 'table-mirrored' } });
     }
     const args = { ticket: 'made up', parts: [[shop.id, [['product', 1, null]]]] } as const;
-    expect(await shop.mutate.oxbowMirror(args).until('committed')).toMatchObject({ code: 'backends-only' });
+    expect(await shop.mutate.oxbowMirror(args).until('decided')).toMatchObject({ code: 'backends-only' });
     const home = await backend.open(`feeds/mirror-${name}`);
-    expect(await home.mutate.oxbowMirror(args).until('committed')).toMatchObject({ code: 'lock-lost' });
+    expect(await home.mutate.oxbowMirror(args).until('decided')).toMatchObject({ code: 'lock-lost' });
     expect(await lead(home, 'other', {}, ({ ticket }) =>
-      home.mutate.oxbowMirror({ ticket, parts: [[shop.id, [['order', 'a', null]]]] }).until('committed'),
+      home.mutate.oxbowMirror({ ticket, parts: [[shop.id, [['order', 'a', null]]]] }).until('decided'),
     )).toMatchObject({ code: 'table-not-mirrored' });
     await equal();
   });
@@ -374,7 +374,7 @@ describe.concurrent('a mirror', () => {
     const { backend, pool, options, idle } = await prepare(context, SOME);
     const ended = context.expect(mirror(backend, pool, options)).rejects.toMatchObject({ code: 'replica-closed' });
     await idle();
-    await backend.close();
+    await backend.close({ discard: true });
     await ended;
   });
 });
@@ -385,16 +385,16 @@ describe('after a restore', () => {
   test('of the server, the devices get the present products, and the database loses the lost orders when the operator confirms it', async (context) => {
     const { sql, start, shop, equal, idle, device, name, pool, status } = await prepare(context, SOME);
     start({ leaseMs: 1_500 });
-    await shop.mutate.order({ id: 'kept', product: 1, amount: 1 }).until('committed');
+    await shop.mutate.order({ id: 'kept', product: 1, amount: 1 }).until('decided');
     await equal();
     const backup = join(site.folder, 'shop.backup');
     await oxbow('backup', '--to', backup, ...site.door);
     await sql("update products set cents = 1; delete from products where id = 3; insert into stock values (1, '4')");
-    await (await device.open(`${name}/3`)).mutate.order({ id: 'lost', product: 1, amount: 1 }).until('committed');
-    await shop.mutate.order({ id: 'late', product: 1, amount: 1 }).until('committed');
+    await (await device.open(`${name}/3`)).mutate.order({ id: 'lost', product: 1, amount: 1 }).until('decided');
+    await shop.mutate.order({ id: 'late', product: 1, amount: 1 }).until('decided');
     await equal(['1', '2', '3', '4']);
     await idle();
-    await device.close();
+    await device.close({ discard: true });
     await site.nodes.signal(0, 'SIGKILL');
     rmSync(site.nodes.data(0), { recursive: true });
     await oxbow('restore', '--from', backup, '--data', site.nodes.data(0));
@@ -422,7 +422,7 @@ describe('after a restore', () => {
     const backup = await site.postgres.startStandby();
     await backup.stop();
     await sql("update products set cents = 1; insert into products values (4, '1')");
-    await shop.mutate.order({ id: 'new', product: 1, amount: 1 }).until('committed');
+    await shop.mutate.order({ id: 'new', product: 1, amount: 1 }).until('decided');
     await equal();
     await idle();
     await stop();

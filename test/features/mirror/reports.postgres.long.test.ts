@@ -47,7 +47,7 @@ describe.concurrent('the mirror', () => {
     await move(admin, [['c', three, others.at(-1) ?? four]]);
     await admin.transact([one], { id: 'last', timeoutMs }, (tx) => tx.in(one).order.delete('gone'));
     await Promise.all(others.map(async (space) =>
-      (await admin.open(space)).mutate.edit({ put: [order(space)] }).until('committed')));
+      (await admin.open(space)).mutate.edit({ put: [order(space)] }).until('decided')));
     if (when === 'before a new round') await sql(`update mirror_${name}.state set requests = requests + 1`);
     if (when !== 'while it runs') start();
     // This is much cheaper to repeat than reading all the spaces.
@@ -63,7 +63,7 @@ describe.concurrent('the mirror', () => {
     const { sql, start, name, shop, equal, status } = await prepare(
       context, `${INVOICES} alter table orders add constraint closed check (space not like '%/2');`);
     start();
-    await shop.mutate.edit({ put: [order('a')] }).until('committed');
+    await shop.mutate.edit({ put: [order('a')] }).until('decided');
     await equal();
     await sql("insert into invoices values ('a')");
     await move(await site.connect('admin', { '*': 'all' }), [['a', shop.id, `${name}/2`]]);
@@ -83,7 +83,7 @@ describe.concurrent('the mirror', () => {
     // reason: the table takes any key, although the other tests use texts.
     const id = new Date('2024-05-06') as unknown as string;
     const stop = start();
-    await shop.mutate.edit({ put: [order(id)] }).until('committed');
+    await shop.mutate.edit({ put: [order(id)] }).until('decided');
     await expect.poll(() => sql('select from orders'), PATIENT).toHaveLength(1);
     await sql('insert into invoices select id from orders');
     await stop();
@@ -104,19 +104,19 @@ describe.concurrent('the mirror', () => {
         id int primary key, order_id text references orders on delete cascade, inside int references parcels on delete cascade);
       alter table orders add parcel int references parcels on delete ${action};`);
     start();
-    await shop.mutate.edit({ put: [order('a'), order('c')] }).until('committed');
+    await shop.mutate.edit({ put: [order('a'), order('c')] }).until('decided');
     await equal();
     // The first two parcels form a cycle, and the order 'own' is the team's.
     await sql(`insert into parcels values (1, 'a', 2), (2, null, 1), (3, 'c', null);
       insert into orders values ('own', 1, 1, null, 3)`);
-    await shop.mutate.edit({ put: [order('b', { parcel: 2 })], remove: ['c'] }).until('committed');
+    await shop.mutate.edit({ put: [order('b', { parcel: 2 })], remove: ['c'] }).until('decided');
     await equal();
     shop.mutate.edit({ remove: ['a'] });
     await expect.poll(status, PATIENT).toMatchObject({
       failures: [{ code: 'mirror-row-refused', message: expect.stringContaining('orders_parcel_fkey') }],
     });
     expect(await sql("select parcel from orders where id = 'b'")).toEqual([{ parcel: 2 }]);
-    await shop.mutate.edit({ remove: ['b'] }).until('committed');
+    await shop.mutate.edit({ remove: ['b'] }).until('decided');
     await equal();
     expect(await sql('select from parcels')).toEqual([]);
   });
@@ -131,20 +131,20 @@ describe.concurrent('the mirror', () => {
       failures: [{ code: 'mirror-row-refused', message: expect.stringContaining(key) }],
     });
     start();
-    await shop.mutate.edit({ put: [order('a'), order('b', { follows: 'a' })] }).until('committed');
-    await shop.mutate.order(order('c')).until('committed');
+    await shop.mutate.edit({ put: [order('a'), order('b', { follows: 'a' })] }).until('decided');
+    await shop.mutate.order(order('c')).until('decided');
     await equal();
     await sql("insert into invoices values ('a')");
     shop.mutate.edit({ remove: ['a'] });
     await refused('orders_follows_fkey');
     expect(await sql("select follows from orders where id = 'b'")).toEqual([{ follows: 'a' }]);
-    await shop.mutate.edit({ remove: ['b'] }).until('committed');
+    await shop.mutate.edit({ remove: ['b'] }).until('decided');
     await equal();
     // The team has asked for the cascade to its own rows.
     expect(await sql('select from invoices')).toEqual([]);
     shop.mutate.edit({ remove: ['c'] });
     await refused('items_order_id_fkey');
-    await shop.mutate.cancel('c').until('committed');
+    await shop.mutate.cancel('c').until('decided');
     await equal();
     await expect.poll(status, PATIENT).toMatchObject({ failed: 0 });
   });
@@ -175,7 +175,7 @@ describe.concurrent('the mirror', () => {
       await idle();
       isArmed = true;
       await sql('update products set cents = 1');
-      await shop.mutate.order(order('a')).until('committed');
+      await shop.mutate.order(order('a')).until('decided');
       await expect.poll(() => said('mirror-database-failed') + said('feed-failed'), PATIENT).toMatch(/stopped answering/);
       await sql('update products set cents = 2');
       await equal();
@@ -186,7 +186,7 @@ describe.concurrent('the mirror', () => {
       create function slow() returns trigger language plpgsql as $$ begin perform pg_sleep(6); return new; end $$;
       create trigger slow before insert on orders for each row execute function slow();`);
     start({ leaseMs: 5_000 });
-    await shop.mutate.order(order('a')).until('committed');
+    await shop.mutate.order(order('a')).until('decided');
     await equal();
     context.expect(said('feed-failed')).not.toMatch(/stopped answering/);
   });
@@ -204,7 +204,7 @@ describe.concurrent('the mirror', () => {
     const { sql, start, shop, status, equal } = await prepare(
       context, 'alter table items drop constraint items_pkey, add primary key (order_id, line) deferrable;');
     start();
-    await shop.mutate.order(order('a')).until('committed');
+    await shop.mutate.order(order('a')).until('decided');
     await context.expect.poll(status, PATIENT).toMatchObject({
       failures: [{ table: 'item', code: 'mirror-row-refused', message: context.expect.stringMatching(/items_pkey .* Replace it/) }],
     });
@@ -217,7 +217,7 @@ describe.concurrent('the mirror', () => {
     context.onTestFinished(() => own.close());
     const { sql, start, name, pool, shop, equal, said } = await preparing(() => own)(context, SOME);
     start();
-    await shop.mutate.order(order('a')).until('committed');
+    await shop.mutate.order(order('a')).until('decided');
     await equal();
     await own.serve('next-app.ts');
     const newer = await own.connect('backend', { '*': 'all' }, undefined, 2);
@@ -236,14 +236,14 @@ describe.concurrent('the mirror', () => {
     const { expect } = context;
     const { start, name, shop, device, pool, equal, status } = await prepare(context, '', () => ({ read: {} }));
     let stop = start();
-    await shop.mutate.order(order('a')).until('committed');
-    await (await device.open(`${name}/2`)).mutate.order(order('b')).until('committed');
+    await shop.mutate.order(order('a')).until('decided');
+    await (await device.open(`${name}/2`)).mutate.order(order('b')).until('decided');
     await equal();
     await stop();
     const reports: string[] = [];
     const rights = { [`${name}/2`]: 'rw', [`feeds/mirror-${name}`]: 'all' };
     stop = start({}, pool, await site.connect('backend', rights, ({ code }) => reports.push(code)));
-    await shop.mutate.order(order('c')).until('committed');
+    await shop.mutate.order(order('c')).until('decided');
     await expect.poll(status, PATIENT).toMatchObject({ failures: [{ direction: 'write', space: shop.id, code: 'mirror-space-refused' }] });
     expect(reports).toContain('mirror-space-refused');
     await stop();

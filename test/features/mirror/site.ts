@@ -84,7 +84,7 @@ export class Site {
   ): Promise<Shop> {
     const sync = [server(this.nodes.urls, { token: await tokenFor(user, rights) })];
     const replica = await openReplica({ app: appOf(version), storage: memory(), dev: false, onReport, sync });
-    this.#ends.push(() => replica.close());
+    this.#ends.push(() => replica.close({ discard: true }));
     return replica;
   }
 

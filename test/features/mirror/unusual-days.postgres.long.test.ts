@@ -152,7 +152,7 @@ describe.concurrent('the mirror', () => {
       tx.in('vault').order.put(order('a'));
       tx.in('jobs/mail').item.put({ id: 'a', text: 'archived' });
     });
-    if (how === 'a narrow token') await shop.mutate.cancelAndMail('b').until('committed');
+    if (how === 'a narrow token') await shop.mutate.cancelAndMail('b').until('decided');
     else {
       await device.transact(['shop/1', 'log'], { id: 'b', timeoutMs: PATIENT.timeout }, (tx) => {
         tx.in('shop/1').order.delete('b');

@@ -21,9 +21,9 @@ async function behindProxy({ onTestFinished }: TestContext, options: StageOption
     const replica = await openReplica({
       app, storage: memory(), onReport: () => undefined, sync: [server(proxy.url, { token: 'ann', ...more })],
     });
-    onTestFinished(() => replica.close());
+    onTestFinished(() => replica.close({ discard: true }));
     const space = await replica.open('team');
-    const put = async (id: string, title = id) => (await space.mutate.put({ id, title }).until('committed')).kind;
+    const put = async (id: string, title = id) => (await space.mutate.put({ id, title }).until('decided')).kind;
     return { replica, space, put, link: () => replica.health.links[0] };
   };
   const logged = (event: string) => stage.log.filter((line) => line.event === event);
@@ -117,7 +117,7 @@ test.concurrent('a device loads and writes over HTTP although its connections br
   const { stage, proxy } = await behindProxy(context);
   const bob = await (await stage.device('bob')).open('team');
   const title = (bytes: number): string => randomBytes(bytes).toString('base64');
-  for (let count = 0; count < 30; count++) await bob.mutate.put({ id: `${count}`, title: title(7_500) }).until('committed');
+  for (let count = 0; count < 30; count++) await bob.mutate.put({ id: `${count}`, title: title(7_500) }).until('decided');
   const link = await BadLink.to(proxy.url, { cutEveryBytes: 40_000 });
   context.onTestFinished(() => link.close());
   const ann = await (await stage.device('ann', { link })).open('team');
@@ -131,7 +131,7 @@ test.concurrent('devices that load at once take turns if the memory for links is
   const { stage, proxy, logged } = await behindProxy(context, { server: { limits: { httpLinksBytesMax: 1_500_000 } } });
   const bob = await (await stage.device('bob')).open('team');
   for (let count = 0; count < 40; count++) {
-    await bob.mutate.put({ id: `${count}`, title: randomBytes(7_500).toString('base64') }).until('committed');
+    await bob.mutate.put({ id: `${count}`, title: randomBytes(7_500).toString('base64') }).until('decided');
   }
   const link = await BadLink.to(proxy.url, { bytesPerSecond: 1_000_000 });
   context.onTestFinished(() => link.close());

@@ -36,7 +36,7 @@ test.each([
   });
   web.on('upgrade', (...handshake) => stage.server.handleUpgrade(...handshake));
   const replica = await openReplica({ app, storage: memory(), onReport: () => undefined, sync: [server(`${origin}/sync`, { token: 'ann' })] });
-  onTestFinished(() => replica.close());
+  onTestFinished(() => replica.close({ discard: true }));
   const attachments = files(await replica.open('team'));
   const id = await attachments.add(new Uint8Array(5_000));
   await expect.poll(() => attachments.state(id).error?.code, PATIENT).toBe('files-unavailable');

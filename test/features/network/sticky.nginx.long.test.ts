@@ -74,8 +74,8 @@ describe.each([['without', []], ['with', ['--partitions']]])('a cluster %s parti
 
       const write = async (id: string): Promise<string | undefined> => {
         const replica = await openReplica({ app, storage: memory(), onReport: () => undefined, sync: [server(url, { token: 'dev:ann' })] });
-        onTestFinished(() => replica.close());
-        await (await replica.open('team')).mutate.put({ id, title: id }).until('committed');
+        onTestFinished(() => replica.close({ discard: true }));
+        await (await replica.open('team')).mutate.put({ id, title: id }).until('decided');
         return replica.health.links[0]?.via;
       };
       const ids = Array.from({ length: DEVICES }, (_, at) => `${at}`);

@@ -26,7 +26,7 @@ test('requests without a token cannot exhaust a heap of 256 MB, and a user keeps
   const proxy = await WebProxy.to(Number(new URL(nodes.url(0)).port));
   onTestFinished(() => proxy.close());
   const ann = await openReplica({ app, storage: memory(), sync: [server(proxy.url, { token: 'dev:ann' })] });
-  onTestFinished(() => ann.close());
+  onTestFinished(() => ann.close({ discard: true }));
   const team = await ann.open('team');
   const agent = new Agent({ keepAlive: true });
   onTestFinished(() => agent.destroy());

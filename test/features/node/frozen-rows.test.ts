@@ -70,7 +70,7 @@ describe.each([['production', false], ['development', true]])('in %s', (_, dev) 
       rightsOf: (user) => ({ '*': user === 'ann' ? 'ask' : 'all' }),
     });
     const filled = await (await stage.device('backend', { dev })).open('shop');
-    await Promise.all(PLACES.map((id) => filled.mutate.add(id).until('committed')));
+    await Promise.all(PLACES.map((id) => filled.mutate.add(id).until('decided')));
     // After a restart, the server has rows that nothing has frozen yet.
     await stage.restart();
 
@@ -80,13 +80,13 @@ describe.each([['production', false], ['development', true]])('in %s', (_, dev) 
     await runReport(await stage.device('dan', { dev }), 'look', { spaces: '*' });
     const shop = await (await stage.device('ann', { dev })).open('shop');
     await shop.read((tx) => spoil(tx.order.get('query')));
-    expect(await shop.mutate.checked().until('committed')).toMatchObject({ code: 'no' });
-    expect(await shop.mutate.merged().until('committed')).toMatchObject({ code: 'taken' });
+    expect(await shop.mutate.checked().until('decided')).toMatchObject({ code: 'no' });
+    expect(await shop.mutate.merged().until('decided')).toMatchObject({ code: 'taken' });
     for (const { outcome } of shop.conflicts) spoil(Object(outcome).detail);
     const watched = watch(shop, 'order', { startsWith: 'watch' });
     const all = watched.take();
     if (all.kind === 'all') spoil(all.rows[0]);
-    await shop.mutate.note('watched change').until('committed');
+    await shop.mutate.note('watched change').until('decided');
     const news = watched.take();
     if (news.kind === 'changes') for (const { now } of news.changes) spoil(now);
     expect([...tried].sort()).toEqual([...PLACES].sort());
@@ -94,7 +94,7 @@ describe.each([['production', false], ['development', true]])('in %s', (_, dev) 
     const orders = [...PLACES].sort().map(order);
     expect(shop.query((tx) => tx.order.all()).map((row) => ({ ...row, note: '' }))).toEqual(orders);
     // An update stores and sends the whole row as the server has it in memory.
-    await Promise.all(PLACES.map((id) => shop.mutate.note(id).until('committed')));
+    await Promise.all(PLACES.map((id) => shop.mutate.note(id).until('decided')));
     const fresh = await (await stage.device('ben', { dev })).open('shop');
     expect(await fresh.read((tx) => tx.order.all())).toEqual(orders.map((row) => ({ ...row, note: 'seen' })));
   });

@@ -18,7 +18,7 @@ function newFolder(): string {
 
 async function open(options: Omit<OpenOptions<Tasks>, 'app'>) {
   const replica = await openReplica({ app, onReport: () => undefined, ...options });
-  onTestFinished(() => replica.close());
+  onTestFinished(() => replica.close({ discard: true }));
   return replica;
 }
 
@@ -53,7 +53,7 @@ describe('with waitForLock, a replica', () => {
     const opening = open({ storage: file(folder, { waitForLock: true }) });
     await expect(open({ storage: file(folder) })).rejects.toMatchObject({ code: 'store-in-use' });
     await addTasks(first, 'home', 'milk');
-    await first.close();
+    await first.close({ discard: true });
     const home = await (await opening).open('home');
     expect(home.query((tx) => tx.task.has('milk'))).toBe(true);
   });
@@ -68,7 +68,7 @@ describe('with waitForLock, a replica', () => {
     });
     await expect(open({ storage, signal: AbortSignal.timeout(50) })).rejects.toMatchObject({ name: 'TimeoutError' });
     expect(await ended).toMatchObject({ ok: false, error: { code: 'store-in-use' } });
-    await first.close();
+    await first.close({ discard: true });
     await open({ storage: file(folder) });
   });
 

@@ -23,7 +23,7 @@ const app = defineApp({
 
 async function device() {
   const replica = await openReplica({ app, storage: memory() });
-  onTestFinished(() => replica.close());
+  onTestFinished(() => replica.close({ discard: true }));
   const team = await replica.open('team');
   const lastArgs = () => team.pending().at(-1)?.args;
   return { replica, mutate: team.mutate, lastArgs };

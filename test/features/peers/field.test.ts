@@ -50,7 +50,7 @@ async function office() {
     const site = await replica.open('site/1');
     await expect.poll(() => replica.peers.isCertified, WAIT).toBe(true);
     await Promise.all(values.map((value) => site.mutate.set({ id: 'tank', value }).until('committed')));
-    await replica.close();
+    await replica.close({ discard: true });
   };
   const revoke = (user: string) => writeFileSync(file, JSON.stringify({
     ...JSON.parse(readFileSync(file, 'utf8')), revoked: [{ user, at: new Date(Date.now() + 60_000).toISOString() }],
@@ -72,7 +72,7 @@ test('a device that has only downloaded a space for offline use serves it withou
   const downloading = await start('cleo');
   const kept = keepOffline(downloading, ['site/1']);
   await expect.poll(() => kept.get(), WAIT).toMatchObject({ available: 1, current: true });
-  await downloading.close();
+  await downloading.close({ discard: true });
   await server.close();
 
   const [ben, cleo] = [await start('ben'), await start('cleo')];
@@ -100,7 +100,7 @@ test.each([
   const online = await start('cleo');
   await online.open('other');
   await expect.poll(() => online.peers.isCertified, WAIT).toBe(true);
-  await online.close();
+  await online.close({ discard: true });
   await visit('ann', [1]);
   await visit('ben', [2], released);
   await visit('ann', [3]);

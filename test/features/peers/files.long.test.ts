@@ -66,7 +66,7 @@ describe('a file of unsynced updates from a replica with peers', () => {
     for (let i = 0; i < 2; i++) expect(await bob.replica.importUnsynced(bytes, SIGNED)).toEqual({ team: [] });
     await expect.poll(() => bob.count('a')).toBe(1);
     ann.replica.goOnline();
-    await written.until('committed');
+    await written.until('decided');
     expect([written.outcome.kind, ann.count('a')]).toEqual(['applied', 1]);
   });
 
@@ -80,7 +80,7 @@ describe('a file of unsynced updates from a replica with peers', () => {
     const next = await open('bob', 'next phone');
     const { team: receipts = [] } = await next.replica.importUnsynced(await bob.replica.exportUnsynced());
     expect(receipts.map(({ args }) => args)).toEqual([{ id: 'b', text: 'answer' }]);
-    await receipts[0]?.until('committed');
+    await receipts[0]?.until('decided');
     expect([next.count('a'), next.count('b')]).toEqual([1, 1]);
   });
 
@@ -91,7 +91,7 @@ describe('a file of unsynced updates from a replica with peers', () => {
       lost.space.mutate.write({ id: 'a', text: 'by Ann' });
       const next = await open('ann', 'next laptop');
       const { team: receipts = [] } = await next.replica.importUnsynced(await lost.replica.exportUnsynced());
-      await receipts[0]?.until('committed');
+      await receipts[0]?.until('decided');
       expect(next.count('a')).toBe(1);
     });
   }
@@ -129,7 +129,7 @@ describe('a file of unsynced updates from a replica with peers', () => {
     await replaceServer(true);
     const next = await open('ann', 'next laptop');
     const { team: receipts = [] } = await next.replica.importUnsynced(bytes);
-    await receipts[0]?.until('committed');
+    await receipts[0]?.until('decided');
     expect(next.count('a')).toBe(1);
   });
 
@@ -162,20 +162,20 @@ describe('a file of unsynced updates from a replica with peers', () => {
     const { open, replaceServer } = await team();
     const ann = await open('ann', 'laptop');
     let bob = await open('bob', 'phone');
-    await ann.space.mutate.write({ id: 'old', text: 'committed before' }).until('committed');
+    await ann.space.mutate.write({ id: 'old', text: 'committed before' }).until('decided');
     await expect.poll(() => bob.count('old')).toBe(1);
     for (const { replica } of [ann, bob]) replica.goOffline();
     ann.space.mutate.write({ id: 'a', text: 'by Ann' });
     await bob.replica.importUnsynced(await ann.replica.exportUnsynced(), SIGNED);
-    await ann.replica.close();
+    await ann.replica.close({ discard: true });
 
     await replaceServer();
     const next = await open('ann', 'next laptop');
-    await next.space.mutate.write({ id: 'new', text: 'begins the new history' }).until('committed');
+    await next.space.mutate.write({ id: 'new', text: 'begins the new history' }).until('decided');
     bob.replica.goOnline();
     await expect.poll(() => bob.count('new')).toBe(1);
     expect(bob.count('a', 'tentative')).toBeUndefined();
-    await bob.replica.close();
+    await bob.replica.close({ discard: true });
     bob = await open('bob', 'phone');
 
     const bytes = await bob.replica.exportUnsynced();
@@ -183,7 +183,7 @@ describe('a file of unsynced updates from a replica with peers', () => {
     expect(await cleo.replica.importUnsynced(bytes, SIGNED)).toEqual({ team: [] });
     const { team: receipts = [] } = await next.replica.importUnsynced(bytes, SIGNED);
     expect(receipts).toHaveLength(1);
-    await receipts[0]?.until('committed');
+    await receipts[0]?.until('decided');
     // The lost device turns up again, and sends the same update.
     const found = await open('ann', 'laptop');
     await expect.poll(() => [found.count('new'), found.space.pending().length]).toEqual([1, 0]);

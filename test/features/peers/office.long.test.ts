@@ -38,27 +38,27 @@ it('programs find each other again through the office, although the server is aw
         nodePeers(join(folder, `${user}-keys`), { host: '127.0.0.1', ...(isOffice && { port }) }),
       ],
     });
-    onTestFinished(() => replica.close());
+    onTestFinished(() => replica.close({ discard: true }));
     return { replica, team: await replica.open('team') };
   };
 
   let office = await open('office');
   let ann = await open('ann');
   const bob = await open('bob');
-  await ann.team.mutate.write({ id: 'a', text: 'by Ann' }).until('committed');
+  await ann.team.mutate.write({ id: 'a', text: 'by Ann' }).until('decided');
   for (const { team } of [office, bob]) {
     await expect.poll(() => team.query((tx) => tx.note.get('a')), PATIENCE).toBeDefined();
   }
 
   await node.close();
-  await ann.replica.close();
+  await ann.replica.close({ discard: true });
   ann = await open('ann');
   await Promise.all([ann, bob].map(({ replica }) => replica.peers.prepare()));
   bob.team.mutate.write({ id: 'b', text: 'by Bob' });
   await expect.poll(() => ann.team.query((tx) => tx.note.get('b')), PATIENCE).toBeDefined();
 
   // The office brings both together again after it was away, too.
-  await office.replica.close();
+  await office.replica.close({ discard: true });
   await expect.poll(() => ann.replica.peers.list.some(({ user }) => user === 'office'), PATIENCE).toBe(false);
   // Its disk is slow, so that the others call before the replica has opened.
   const disk = file(join(folder, 'office'));

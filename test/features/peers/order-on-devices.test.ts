@@ -37,13 +37,13 @@ async function office() {
       ...(browser ? [tabs({ driver: browser.tab((task) => void setTimeout(task)) })] : []),
     ];
     const replica = await openReplica({ app, user, storage, sync, onReport: () => undefined });
-    onTestFinished(() => replica.close());
+    onTestFinished(() => replica.close({ discard: true }));
     return replica;
   }
 
   const ann = await start('ann');
   const todo = await ann.open('todo');
-  await todo.mutate.put({ id: 'card', title: 'Roof' }).until('committed');
+  await todo.mutate.put({ id: 'card', title: 'Roof' }).until('decided');
   await loadBoards(ann);
   await expect.poll(() => ann.peers.isCertified).toBe(true);
   ann.goOffline();
@@ -103,7 +103,7 @@ describe('a card that a peer has moved to another board stays deleted there', ()
     await (await bob.open('todo')).importBundle(bundle);
     const deletion = await deleteCard(bob);
 
-    await (await bob.open('elsewhere')).mutate.put({ id: 'later', title: '' }).until('committed');
+    await (await bob.open('elsewhere')).mutate.put({ id: 'later', title: '' }).until('decided');
     expect(deletion.stage).toBe('saved');
     ann.goOnline();
 
@@ -115,7 +115,7 @@ describe('a card that a peer has moved to another board stays deleted there', ()
     const before = await start('bob');
     await takeMove(before, ann);
     await deleteCard(before);
-    await before.close();
+    await before.close({ discard: true });
 
     const bob = await start('bob');
     const doing = await bob.open('doing');

@@ -31,7 +31,7 @@ async function office() {
   }
 
   const ann = await withPeers('ann');
-  await ann.todo.mutate.put({ id: 'card', title: 'Roof' }).until('committed');
+  await ann.todo.mutate.put({ id: 'card', title: 'Roof' }).until('decided');
   const bob = await withPeers('bob');
   ann.device.goOffline();
   bob.device.goOffline();
@@ -44,7 +44,7 @@ test('a deletion that could not wait for a peer\'s move is a conflict', async ()
   await ann.todo.mutate.move({ id: 'card', to: 'doing' }).until('saved');
   await bob.device.importUnsynced(await ann.device.exportUnsynced(), { signedOnly: true });
   await bob.doing.mutate.remove({ id: 'card' }).until('saved');
-  await bob.device.close();
+  await bob.device.close({ discard: true });
 
   const device = await withoutPeers('bob');
   await device.sync(UNTIL_SERVER_GOES_ON);
@@ -57,14 +57,14 @@ test('a late edit does not overwrite the correction of a peer who had seen it', 
   const { ann, bob, withoutPeers } = await office();
   await bob.todo.mutate.put({ id: 'card', title: 'Rof tiles' }).until('saved');
   await ann.todo.importBundle(await bob.todo.exportBundle());
-  await bob.device.close();
+  await bob.device.close({ discard: true });
   ann.todo.mutate.put({ id: 'card', title: 'Roof tiles' });
   ann.device.goOnline();
   await ann.device.sync(UNTIL_SERVER_GOES_ON);
 
   const device = await withoutPeers('bob');
-  const { rejected } = await device.sync();
+  await expect(device.sync()).rejects
+    .toMatchObject({ code: 'update-rejected', rejected: [{ name: 'put', outcome: { code: 'too-late' } }] });
 
   expect(await ann.todo.read((tx) => tx.card.get('card')?.title)).toBe('Roof tiles');
-  expect(rejected).toMatchObject([{ name: 'put', outcome: { code: 'too-late' } }]);
 }, 240_000);

@@ -43,7 +43,7 @@ it('a photo reaches a second tab through the office, and the server although its
       app, storage, user, sync: [server(url, { token: `dev:${user}` }), ...more],
       onReport: ({ code }) => { if (code.startsWith('file') || code === 'invariant') reports.push(code); },
     });
-    onTestFinished(() => replica.close());
+    onTestFinished(() => replica.close({ discard: true }));
     return replica;
   };
   const open = async (...args: Parameters<typeof start>) => {
@@ -64,7 +64,7 @@ it('a photo reaches a second tab through the office, and the server although its
     peers({ connection: () => webRtc.connection(), keys: keysFile(join(folder, 'bob.json')) }),
   );
   const [leaderTab, second] = [await tab(), await tab()];
-  await ann.team.mutate.put({ id: 'first' }).until('committed');
+  await ann.team.mutate.put({ id: 'first' }).until('decided');
   for (const { team, replica } of [office, leaderTab]) {
     await expect.poll(() => team.query((tx) => tx.page.has('first')) && replica.peers.isCertified, PATIENCE).toBe(true);
   }
@@ -77,14 +77,14 @@ it('a photo reaches a second tab through the office, and the server although its
   ann.team.mutate.put({ id: 'kept', photo: kept });
   const hereAt = ({ photos }: typeof office): number => photos.state(photo).hereBytes + photos.state(kept).hereBytes;
   await expect.poll(() => hereAt(office), PATIENCE).toBe(2_501_000);
-  await ann.replica.close();
+  await ann.replica.close({ discard: true });
 
   await expect.poll(() => second.team.query((tx) => tx.page.has('kept')), PATIENCE).toBe(true);
   const blob = await second.photos.blob(photo, { timeoutMs: PATIENCE.timeout });
   expect(bytes.equals(new Uint8Array(await blob.arrayBuffer()))).toBe(true);
   second.photos.keep((tx) => [tx.page.get('kept')?.photo]);
   await expect.poll(() => [hereAt(leaderTab), hereAt(second)], PATIENCE).toEqual([2_501_000, 2_501_000]);
-  for (const { replica } of [second, leaderTab, office]) await replica.close();
+  for (const { replica } of [second, leaderTab, office]) await replica.close({ discard: true });
 
   // The office starts again, and its program does not even open the space.
   node = newServer();

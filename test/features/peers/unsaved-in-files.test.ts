@@ -38,7 +38,7 @@ async function start() {
   addPeersKey(join(folder, 'peers.json'));
   const stage = await Stage.start(app, { server: { peers: { file: join(folder, 'peers.json') } } });
   const office = await (await stage.device('cid')).open('site');
-  await office.mutate.set({ id: 'sum', value: 100 }).until('committed');
+  await office.mutate.set({ id: 'sum', value: 100 }).until('decided');
 
   async function device(user: string, options: DeviceOptions<App> = {}): Promise<Device> {
     const opened = await stage.device(user, options);
@@ -137,7 +137,7 @@ test('the device that has imported an update is told if it came late, because it
   laptop.goOffline();
   const file = await resetAfter(await addUnsaved(laptop, disk), tablet);
   await bob.importUnsynced(file, { signedOnly: true });
-  await (await bob.open('site')).mutate.set({ id: 'last', value: 1 }).until('committed');
+  await (await bob.open('site')).mutate.set({ id: 'last', value: 1 }).until('decided');
   expect(await sumIn(office)).toBe(0);
 
   tablet.goOnline();
@@ -146,6 +146,6 @@ test('the device that has imported an update is told if it came late, because it
   await expect.poll(() => site.pending()).toEqual([]);
   expect(await sumIn(site)).toBe(1);
   expect(site.conflicts).toMatchObject([{ name: 'add', changed: 'order' }]);
-  await site.conflicts[0]?.retry().until('committed');
+  await site.conflicts[0]?.retry().until('decided');
   expect([await sumIn(site), site.conflicts]).toEqual([1, []]);
 });

@@ -24,7 +24,7 @@ test('a tab stays in the lists of others while it takes over from the leading ta
     while (opened.length < count) {
       const sync = [server(url, { token: `dev:${user}` }), tabs({ driver: locks.tab((task) => void setTimeout(task)) })];
       const replica = await openReplica({ app, user, storage, sync });
-      onTestFinished(() => replica.close());
+      onTestFinished(() => replica.close({ discard: true }));
       const { presence } = await replica.open('team');
       presence.set(`${user} ${opened.length}`);
       opened.push({ replica, presence });
@@ -37,7 +37,7 @@ test('a tab stays in the lists of others while it takes over from the leading ta
   const lists: unknown[] = [];
   ann?.presence.subscribe(() => lists.push(seen()));
 
-  await leading?.replica.close();
+  await leading?.replica.close({ discard: true });
   second?.presence.set('bob leads');
   await expect.poll(seen).toBe('bob leads');
   // On a slow machine the take-over may outlast the grace, so only the first change counts.

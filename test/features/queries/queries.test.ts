@@ -27,11 +27,11 @@ async function desk(options: Partial<TestServerOptions<typeof app>> = {}) {
   const boss = await site.backend();
   const put = async (space: string, id: string, more: Partial<Ticket> = {}) => {
     const receipt = (await boss.open(space)).mutate.put({ id, by: 'cat', title: `printer ${id}`, ...more });
-    await receipt.until('committed');
+    await receipt.until('decided');
     return receipt;
   };
   const give = async (id: string, right?: 'r' | 'w' | 'rw') =>
-    (await boss.open('{desk}')).mutate.person({ id, ...(right && { right }) }).until('committed');
+    (await boss.open('{desk}')).mutate.person({ id, ...(right && { right }) }).until('decided');
   await Promise.all([give('ann', 'rw'), give('cat', 'w'), put(MAY, 'm1'), put(JUNE, 'j1', { by: 'dan' })]);
   const reports: OxbowError[] = [];
   const device = (user: string) => site.device(user, { onReport: (error) => reports.push(error) });
@@ -104,7 +104,7 @@ describe('fetchQuery', () => {
     expect((await fetched).value).toBe(2);
     ann.goOffline();
     const late = expect(fetchQuery(ann, 'count', { spaces })).rejects.toEqual(failing('replica-closed'));
-    await ann.close();
+    await ann.close({ discard: true });
     await late;
   });
 });
@@ -121,7 +121,7 @@ describe('a live query', () => {
         received: (frame) => (frame.startsWith('{"kind":"answer"') ? answers.push(() => events.received(frame)) : events.received(frame)),
       }, address),
     }] });
-    onTestFinished(() => ann.close());
+    onTestFinished(() => ann.close({ discard: true }));
     const many = Array.from({ length: 400 }, (_, at) => `{desk}/${at}`);
     const live = openQuery(ann, 'count', { spaces: many });
     const told: number[] = [];
@@ -173,7 +173,7 @@ describe('a live query', () => {
     expect(live.get().value).toEqual(['j1', 'm1', 'm2']);
     await shows(live, { missing: [JUNE] });
     ann.goOnline();
-    await receipt.until('committed');
+    await receipt.until('decided');
     may.close();
     await put(MAY, 'm3');
     await shows(live, { value: ['j1', 'm1', 'm2', 'm3'], missing: [] });
@@ -185,7 +185,7 @@ describe('a live query', () => {
     const storage = memory();
     const before = await site.device('ann', { storage });
     await (await before.open(MAY)).read(() => undefined, { timeoutMs });
-    await before.close();
+    await before.close({ discard: true });
     await put(MAY, 'm2');
     const ann = await site.device('ann', { storage });
     const live = openQuery(ann, 'search', { spaces: [MAY], args: { text: '' } });
@@ -270,7 +270,7 @@ describe('a live query', () => {
     await shows(late, { missing: many.slice(512, 520), error: failing('too-many-queries') });
     second.die();
     await shows(late, { missing: [] });
-    await Promise.all([other.close(), leading.close()]);
+    await Promise.all([other, leading].map((one) => one.close({ discard: true })));
   });
 
   it('works in a tab that does not lead, also after the leader has gone', async () => {
@@ -278,7 +278,7 @@ describe('a live query', () => {
     const [browser, storage] = [new MemoryTabs(), memory()];
     const tab = async (): Promise<Replica<typeof app>> => {
       const replica = await openTab(site.url, storage, browser.tab(systemClock.soon));
-      onTestFinished(() => replica.close());
+      onTestFinished(() => replica.close({ discard: true }));
       return replica;
     };
     const [leading, other] = [await tab(), await tab()];
@@ -290,7 +290,7 @@ describe('a live query', () => {
     await put(MAY, 'm2');
     leading.goOnline();
     await shows(live, { value: 3, missing: [] });
-    await leading.close();
+    await leading.close({ discard: true });
     await put(MAY, 'm3');
     await shows(live, { value: 4, missing: [] });
   });
@@ -347,7 +347,7 @@ describe('the rights of a query', () => {
     expect((await fetchQuery(ann, 'count', { spaces: [MAY], timeoutMs })).value).toBe(1);
     rights[JUNE] = 'r';
     await shows(openQuery(ann, 'count', { spaces }), { value: 2, error: undefined });
-    await Promise.all([ann.close(), leading.close()]);
+    await Promise.all([ann, leading].map((one) => one.close({ discard: true })));
   });
 
   it('that rows deny cost no new connection', async () => {

@@ -43,7 +43,7 @@ async function start(data: string) {
     openReplica({ app, storage: memory(), sync: [server(url, { token: `dev:${user}` })] })));
   const [ann, bob] = devices as [(typeof devices)[0], (typeof devices)[0]];
   const close = async (): Promise<void> => {
-    await Promise.all(devices.map((device) => device.close()));
+    await Promise.all(devices.map((device) => device.close({ discard: true })));
     await node.close();
   };
   onTestFinished(close);
@@ -66,7 +66,7 @@ test('a named query ranks spaces on the disk as a device does, and stays current
     // This is enough text for several blocks, and for several turns of the server.
     await space.mutate.put(Array.from({ length: 90 }, (_, at) => ({
       id: `${name}${at}`, title: at === 50 && name === 'old' ? 'Fence' : 'Page', body: 'fence '.repeat(at % 7).padEnd(10_000, ' x    '),
-    }))).until('committed');
+    }))).until('decided');
     onDevice.set(name, space.query((tx) => best(tx, 'fen')));
   }
   await first.close();
@@ -116,7 +116,7 @@ test('a live ranking has the rows of a plain filter while updates are written, r
       return { receipt, first: receipt.outcome.kind };
     });
     for (const { receipt, first } of receipts) {
-      if ((await receipt.until('committed')).kind !== first) changedOutcomes += 1;
+      if ((await receipt.until('decided')).kind !== first) changedOutcomes += 1;
       check();
     }
   }

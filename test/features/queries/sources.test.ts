@@ -26,7 +26,7 @@ const appThat = (notesRun = (): unknown => undefined) => defineApp({
 async function start() {
   const stage = await Stage.start(appThat());
   const anns = await (await stage.device('ann')).open('search');
-  const put = (id: string) => anns.mutate.put(id).until('committed');
+  const put = (id: string) => anns.mutate.put(id).until('decided');
   await put('a');
   let runs = 0;
   const bob = await stage.device('bob', { app: appThat(() => runs++) });
@@ -40,7 +40,7 @@ test('a query stays on the server while its space is downloaded, and moves when 
   const { put, bob, shows, runsOnDevice } = await start();
   const download = keepOffline(bob, ['search']);
   await download.whenCurrent();
-  await (await bob.open('home')).mutate.list('b').until('committed');
+  await (await bob.open('home')).mutate.list('b').until('decided');
   await put('c');
   await download.whenCurrent();
   await shows({ value: ['a', 'b', 'c'] });

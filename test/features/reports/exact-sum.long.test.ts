@@ -32,7 +32,7 @@ it('a report over 1,000 spaces gives the exact sum while money moves and a node 
       app, storage: memory(), onReport: () => undefined,
       sync: [server(urlsFor(node, nodes.urls), { token: 'dev:bank' })],
     });
-    onTestFinished(() => replica.close());
+    onTestFinished(() => replica.close({ discard: true }));
     return replica;
   };
   const [clerk, teller, auditor, watcher] =
@@ -40,11 +40,11 @@ it('a report over 1,000 spaces gives the exact sum while money moves and a node 
   for (let from = 0; from < ACCOUNTS.length; from += OPEN_AT_ONCE) {
     await Promise.all(ACCOUNTS.slice(from, from + OPEN_AT_ONCE).map(async (name) => {
       const account = await clerk.open(name);
-      await account.mutate.open(EUROS).until('committed');
+      await account.mutate.open(EUROS).until('decided');
       await account.close();
     }));
   }
-  await clerk.close();
+  await clerk.close({ discard: true });
 
   let [gifts, isOver] = [0, false];
   const random = new Random(SEED);
@@ -52,7 +52,7 @@ it('a report over 1,000 spaces gives the exact sum while money moves and a node 
     const home = await teller.open(name);
     while (!isOver) {
       const to = random.pick(ACCOUNTS.slice(GIVERS));
-      await home.mutate.give({ to, euros: random.int(1, 10) }).until('committed');
+      await home.mutate.give({ to, euros: random.int(1, 10) }).until('decided');
       gifts += 1;
       await sleep(250);
     }

@@ -105,7 +105,7 @@ const newFolder = (): string => mkdtempSync(join(tmpdir(), 'oxbow-reports-'));
 
 async function replicaOf<A extends AppDefinition>(own: A, transport: Transport) {
   const replica = await openReplica({ app: own, storage: memory(), sync: [transport], onReport: () => undefined });
-  onTestFinished(() => replica.close());
+  onTestFinished(() => replica.close({ discard: true }));
   return replica;
 }
 
@@ -126,7 +126,7 @@ type Device = Awaited<ReturnType<typeof device>>;
 /** Returns the timestamp of the commit. */
 async function book(replica: Device, space: string, id: string, room: string, hours: number): Promise<number> {
   const receipt = (await replica.open(space)).mutate.book([{ id, room, hours }]);
-  await receipt.until('committed');
+  await receipt.until('decided');
   return receipt.timestamp ?? NaN;
 }
 
@@ -172,7 +172,7 @@ describe('runReport', () => {
     const boss = await device();
     // More than one page of the past.
     const many = Array.from({ length: 3_000 }, (_, id) => ({ id: `ü${id}😀`, room: 'grey', hours: 1 }));
-    await (await boss.open('past/a')).mutate.book(many).until('committed');
+    await (await boss.open('past/a')).mutate.book(many).until('decided');
     const at = await book(boss, 'past/a', 'a', 'red', 1);
     const first = await runReport(boss, 'hours', { spaces: 'past/*' });
     await Promise.all([book(boss, 'past/a', 'a', 'blue', 5), book(boss, 'past/b', 'a', 'red', 7)]);
@@ -196,7 +196,7 @@ describe('runReport', () => {
   it('covers only the spaces that token and rule let the user read', async () => {
     const boss = await device();
     await Promise.all(['{a}/may', '{b}/may', '{c}/may', '{d}/may'].map((space) => book(boss, space, 'a', space, 1)));
-    await (await boss.open('{a}')).mutate.join('ann').until('committed');
+    await (await boss.open('{a}')).mutate.join('ann').until('decided');
     rights.set('ann', { '{a*': 'ask', '{b*': 'ask', '{c}/may': 'r', '{d}/may': 'w' });
     const { values } = await runReport(await device('ann'), 'hours', { spaces: '{*' });
     expect([...values.keys()]).toEqual(['{a}/may', '{c}/may']);
@@ -273,7 +273,7 @@ describe('runReport', () => {
     await expect(runReport(caller, 'hours', { spaces: 'mute/*', timeoutMs: 100 }))
       .rejects.toMatchObject({ code: 'report-unavailable' });
     const waiting = expect(runReport(caller, 'hours', { spaces: 'mute/*' })).rejects.toMatchObject({ code: 'replica-closed' });
-    await caller.close();
+    await caller.close({ discard: true });
     await waiting;
   });
 });
@@ -295,7 +295,7 @@ describe('liveReport', () => {
     await Promise.all([book(boss, 'live/b', 'a', 'red', 2), book(boss, 'live/d', 'a', 'red', 4)]);
     expect(await next()).toEqual({ red: 8, spaces: 4, mapped: 2 });
     const last = expect(rounds.next()).rejects.toMatchObject({ code: 'replica-closed' });
-    await boss.close();
+    await boss.close({ discard: true });
     await last;
   });
 
@@ -305,13 +305,13 @@ describe('liveReport', () => {
       await book(boss, `${site}/may`, 'a', site, 1);
       return boss.open(site);
     }));
-    await sites[0]?.mutate.join('bob').until('committed');
+    await sites[0]?.mutate.join('bob').until('decided');
     rights.set('bob', { '{*': 'ask' });
     const rounds = liveReport(await device('bob'), 'hours', { spaces: '{live.*', everyMs: 0 });
     const next = async () => [...(await rounds.next()).value.values.keys()];
     expect(await next()).toEqual(['{live.a}']);
-    await sites[0]?.mutate.leave('bob').until('committed');
-    await sites[1]?.mutate.join('bob').until('committed');
+    await sites[0]?.mutate.leave('bob').until('decided');
+    await sites[1]?.mutate.join('bob').until('decided');
     await expect.poll(next).toEqual(['{live.b}']);
   });
 });
@@ -322,7 +322,7 @@ describe('a report in a tab that does not lead', () => {
     const tab = async () => {
       const driver = browser.tab((task) => void setTimeout(task));
       const replica = await openReplica({ app, storage, user: 'boss', sync: [server(url, { token: 'boss' }), tabs({ driver })] });
-      onTestFinished(() => replica.close());
+      onTestFinished(() => replica.close({ discard: true }));
       return replica;
     };
     const [leading, second, third, boss] = [await tab(), await tab(), await tab(), await device()];
@@ -335,7 +335,7 @@ describe('a report in a tab that does not lead', () => {
     expect(await next()).toEqual([3, 3]);
     await book(boss, 'tabs/a', '2', 'red', 4);
     expect(await next()).toEqual([7, 7]);
-    await leading.close();
+    await leading.close({ discard: true });
     await book(boss, 'tabs/c', '1', 'red', 8);
     expect(await next()).toEqual([15, 15]);
   });
@@ -376,7 +376,7 @@ describe('a report on another server', () => {
     const ann = await release(shop(1), {}, shop(1));
     // A new server has no space yet.
     await expect(runReport(ann, 'cents', { spaces: '*' })).rejects.toThrow('historyMs');
-    await (await ann.open('shop')).mutate.put({ id: 'tea', cents: 1 }).until('committed');
+    await (await ann.open('shop')).mutate.put({ id: 'tea', cents: 1 }).until('decided');
     const failed = runReport(ann, 'cents', { spaces: '*' });
     await expect(failed).rejects.toMatchObject({ code: 'history-off' });
     await expect(failed).rejects.toThrow('--history');
@@ -387,7 +387,7 @@ describe('a report on another server', () => {
   it('maps old rows in their present form, and refuses an older version of the app', async () => {
     const release = releases();
     const first = await release(shop(1), HISTORY, shop(1));
-    await (await first.open('shop')).mutate.put({ id: 'tea', euros: 3 }).until('committed');
+    await (await first.open('shop')).mutate.put({ id: 'tea', euros: 3 }).until('decided');
     const { at } = await runReport(first, 'cents', { spaces: '*' });
     const second = shop(2, { 2: inCents });
     const ann = await release(second, HISTORY, second);
@@ -413,9 +413,9 @@ describe('a report on another server', () => {
   it('refuses a past that takes too much memory', async () => {
     const ann = await releases()(shop(1), { ...HISTORY, spaceBytesMax: 80_000, spaceFullBytes: 60_000 }, shop(1));
     const space = await ann.open('shop');
-    await Promise.all(Array.from({ length: 100 }, (_, id) => space.mutate.put({ id: `${id}` }).until('committed')));
+    await Promise.all(Array.from({ length: 100 }, (_, id) => space.mutate.put({ id: `${id}` }).until('decided')));
     const { at } = await runReport(ann, 'cents', { spaces: '*' });
-    await space.mutate.put({ id: 'late' }).until('committed');
+    await space.mutate.put({ id: 'late' }).until('decided');
     await expect(runReport(ann, 'cents', { spaces: '*', at })).rejects.toMatchObject({ code: 'report-too-large' });
   });
 });

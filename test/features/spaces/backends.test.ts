@@ -43,7 +43,7 @@ async function started(options: Partial<ServerOptions> = {}) {
   return async (user: string, before?: (frame: string) => unknown, change?: (frame: string) => string): Promise<Client> => {
     const link = server(url, { token: `dev:${user}` });
     const replica = await openReplica({ app, storage: memory(), sync: [before ? gated(link, before, change) : link] });
-    ends.push(() => replica.close());
+    ends.push(() => replica.close({ discard: true }));
     return replica;
   };
 }
@@ -115,7 +115,7 @@ describe('a row that changes within each round trip of a backend', () => {
     return earning(await clientOf('backend', (frame) => frame.includes('"barrier-at"')
       && shop.mutate.add({ id: 'money', by: 100 })
         // While the space is reserved, her update waits.
-        .until('committed', { signal: AbortSignal.timeout(200) }).catch(() => undefined)));
+        .until('decided', { signal: AbortSignal.timeout(200) }).catch(() => undefined)));
   }
 
   it('does not keep `transact` out', async () => {
@@ -132,7 +132,7 @@ describe('a read of spaces that change within each round trip', () => {
     const spaces = await Promise.all(busy.map((name) => ann.open(name)));
     // Ann counts in the spaces in turn, and each update is made after the commit of the one before.
     let count = 0;
-    const step = () => spaces[count++ % spaces.length]?.mutate.add({ id: 'n', by: 1 }).until('committed');
+    const step = () => spaces[count++ % spaces.length]?.mutate.add({ id: 'n', by: 1 }).until('decided');
     const reader = await clientOf('bob', async (frame) => {
       if (frame.includes('"barrier-at"')) for (let i = 0; i < 2; i++) await step();
     });
@@ -156,7 +156,7 @@ describe('a read of several busy spaces', () => {
     let answers = 0;
     const reader = await clientOf('bob', async (frame) => {
       if (!frame.includes('"barrier-at"') || ++answers > 12) return;
-      await Promise.all(spaces.map(({ mutate }) => mutate.add({ id: 'n', by: 1 }).until('committed')));
+      await Promise.all(spaces.map(({ mutate }) => mutate.add({ id: 'n', by: 1 }).until('decided')));
     }, (frame) => frame.replace('"kind":"barrier-at"', '$&,"isUnbound":true'));
     await reader.read(['a', 'b'], () => 0, { timeoutMs });
     expect(answers).toBeGreaterThan(12);
@@ -167,7 +167,7 @@ describe('the quota in development, where everybody has the right `all`', () => 
   it('exempts only the user `backend`', async () => {
     const clientOf = await started({ limits: { userUpdatesPerHourMax: 1 } });
     const backends = await (await clientOf('backend')).open('shop');
-    for (const by of upTo(3)) await backends.mutate.add({ id: 'money', by }).until('committed');
+    for (const by of upTo(3)) await backends.mutate.add({ id: 'money', by }).until('decided');
     const anns = await (await clientOf('ann')).open('shop');
     for (const by of upTo(3)) anns.mutate.add({ id: 'money', by });
     await expect.poll(() => anns.health.stalled?.code).toBe('user-quota-used');
@@ -180,7 +180,7 @@ describe('the quota in development, where everybody has the right `all`', () => 
     const { earn, count } = earning(await clientOf('robot', async (frame) => {
       if (!frame.includes('"barrier-at"') || !isFirst) return;
       isFirst = false;
-      await shop.mutate.add({ id: 'money', by: 100 }).until('committed');
+      await shop.mutate.add({ id: 'money', by: 100 }).until('decided');
     }));
     expect(await earn('order')).toMatchObject({ kind: 'applied', result: 101 });
     expect(count.runs).toBe(2);
@@ -195,7 +195,7 @@ describe('the ids of `transact`', () => {
     await earn('first', ['home/ann', 'shop']);
     await earn('second');
     const shop = await backend.open('shop');
-    for (const by of upTo(10)) await shop.mutate.add({ id: 'other', by }).until('committed');
+    for (const by of upTo(10)) await shop.mutate.add({ id: 'other', by }).until('decided');
     const frames: string[] = [];
     const late = await open('late', (frame) => frames.push(frame));
     expect(await earning(late).money()).toBe(12);

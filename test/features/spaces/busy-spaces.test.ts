@@ -208,10 +208,10 @@ describe('on a real link', () => {
       .on('message', (data: Buffer | ArrayBuffer, isBinary) => frames.push(isBinary ? new Uint8Array(data) : String(data)));
     const sync = [socketTransport(backend.url, { token: backend.backendToken }, open, zlibReader)];
     const device = await openReplica({ app, storage: memory(), sync });
-    onTestFinished(() => device.close());
+    onTestFinished(() => device.close({ discard: true }));
     const space = await device.open('notes');
     const isCompressed = async (): Promise<boolean> => {
-      await space.mutate.put({ id: `${frames.length}` }).until('committed');
+      await space.mutate.put({ id: `${frames.length}` }).until('decided');
       return frames.some((frame) => typeof frame !== 'string');
     };
     await expect.poll(isCompressed, { ...PATIENT, interval: 1 }).toBe(true);
@@ -221,7 +221,7 @@ describe('on a real link', () => {
 
   test('the detail of a rejection does not enter a past', async () => {
     const { space, frames } = await busyDevice();
-    await space.mutate.put({ id: 'refused' }).until('committed');
+    await space.mutate.put({ id: 'refused' }).until('decided');
     expect(frames).toContainEqual(expect.stringContaining('only for the author'));
   });
 

@@ -17,7 +17,7 @@ import { app, appWithJobs, roomsApp } from './rooms-app.js';
 const blue = (id: string, hour: number, more = {}) => ({ id, room: 'blue', hour, ...more });
 const NOT_UNIQUE = { kind: 'rejected', code: 'not-unique', detail: { table: 'booking', index: 'bySlot' } };
 const slotsIn = (space: Space<typeof app>) => space.query((tx) => tx.booking.all().map(({ id, room, hour }) => `${id}: ${room} ${hour}`));
-const committed = (receipt: Receipt) => receipt.until('committed');
+const committed = (receipt: Receipt) => receipt.until('decided');
 
 /** Ann and Bob both know the rooms `blue` and `red`, and the booking `nine`. */
 async function begin(server = {}) {

@@ -39,19 +39,19 @@ test.each(['file', 'indexedDb'] as const)('a removed member keeps only own updat
   const opening = async (token: string, storage: sdk.Storage, offline = false) => {
     const sync = [sdk.server(url, { token })];
     const replica = await sdk.openReplica({ app: membersApp, storage, sync, offline, onReport });
-    started.push(replica);
+    started.push({ close: () => replica.close({ discard: true }) });
     return replica;
   };
   const site = await (await opening('boss', sdk.memory())).open('{a}');
   const setRight = (right?: 'rw') =>
-    site.mutate.member({ site: '{a}', user: 'ann', ...(right && { right }) }).until('committed');
+    site.mutate.member({ site: '{a}', user: 'ann', ...(right && { right }) }).until('decided');
   await setRight('rw');
-  await site.mutate.noteIn({ id: 'theirs', space: '{a}/may' }).until('committed');
+  await site.mutate.noteIn({ id: 'theirs', space: '{a}/may' }).until('decided');
 
   const storage = () => (kind === 'file' ? sdk.file(join(folder, 'ann')) : sdk.indexedDb('ann'));
   const before = await opening('ann', storage());
   const [may, april] = [await before.open('{a}/may'), await before.open('{a}/april')];
-  for (const month of [may, april]) await month.mutate.note({ id: 'old' }).until('committed');
+  for (const month of [may, april]) await month.mutate.note({ id: 'old' }).until('decided');
   const notes = may.live((tx) => tx.note.all().map(({ id }) => id));
   expect(notes.get()).toEqual(['old', 'theirs']);
   // This loads the code for reads, which the read with the short timeout could not wait for.
@@ -87,16 +87,16 @@ test('a former reader who may only write can write to a space after its deletion
   const opening = async (token: string) => {
     const sync = [sdk.server(url, { token })];
     const replica = await sdk.openReplica({ app: membersApp, storage: sdk.memory(), sync, onReport });
-    started.push(replica);
+    started.push({ close: () => replica.close({ discard: true }) });
     return replica;
   };
   const site = await (await opening('boss')).open('{a}');
-  await site.mutate.member({ site: '{a}', user: 'ann', right: 'rw' }).until('committed');
+  await site.mutate.member({ site: '{a}', user: 'ann', right: 'rw' }).until('decided');
   const ann = await opening('ann');
   const home = await ann.open('home');
   const may = await ann.open('{a}/may');
-  await may.mutate.note({ id: 'old' }).until('committed');
-  await site.mutate.member({ site: '{a}', user: 'ann', right: 'w' }).until('committed');
+  await may.mutate.note({ id: 'old' }).until('decided');
+  await site.mutate.member({ site: '{a}', user: 'ann', right: 'w' }).until('decided');
   await expect.poll(() => may.health.stalled?.code, WAIT).toBe('access-ended');
 
   ann.goOffline();
@@ -106,7 +106,7 @@ test('a former reader who may only write can write to a space after its deletion
   const name = '{a}/may' as SpaceId;
   await new Promise((done) => node.command({ kind: 'delete-space', name }, done));
   ann.goOnline();
-  expect(await before.until('committed')).toMatchObject({ code: 'space-deleted' });
+  expect(await before.until('decided')).toMatchObject({ code: 'space-deleted' });
   const after = home.mutate.noteIn({ id: 'after', space: '{a}/may' });
   expect(await after.until('committed')).toEqual({ kind: 'applied' });
 });
@@ -121,9 +121,9 @@ test('the last release fetches a forgotten space again, and sends its waiting up
   const replica = await sdk.openReplica({
     app, storage: sdk.file(path), sync: [sdk.server(url, { token: 'dev:ann' })], ...options,
   });
-  started.push(replica);
+  started.push({ close: () => replica.close({ discard: true }) });
   const team = await replica.open('team');
-  await team.mutate.book(booking).until('committed');
+  await team.mutate.book(booking).until('decided');
   team.close();
   await replica.forget('team');
   expect(await replica.stored()).toEqual([]);

@@ -15,13 +15,13 @@ test('a second tab can read a space to which nobody has written, and then the fi
   const open = async (locks = new MemoryTabs(), storage = memory()) => {
     const sync = [server(url, { token: 'dev:ann' }), tabs({ driver: locks.tab((task) => void setImmediate(task)) })];
     const replica = await openReplica({ app, user: 'ann', storage, sync });
-    onTestFinished(() => replica.close());
+    onTestFinished(() => replica.close({ discard: true }));
     return replica.open('team');
   };
   const [locks, storage] = [new MemoryTabs(), memory()];
   const [, second, other] = [await open(locks, storage), await open(locks, storage), await open()];
   const count = (): Promise<number> => second.read((tx) => tx.card.all().length, { timeoutMs: 60_000 });
   expect(await count()).toBe(0);
-  await other.mutate.put({ id: 'a', title: 'a' }).until('committed');
+  await other.mutate.put({ id: 'a', title: 'a' }).until('decided');
   expect(await count()).toBe(1);
 });

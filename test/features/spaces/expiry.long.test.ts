@@ -38,7 +38,7 @@ async function write(device: Replica<typeof app>, count: number): Promise<void> 
   const { mutate } = await device.open('team');
   for (let from = 0; from < count; from += AT_ONCE) {
     await Promise.all(Array.from({ length: AT_ONCE }, (_, n) =>
-      mutate.put({ id: `${(from + n) % KEYS}`, v: `${from}`.padEnd(100, 'x') }).until('committed')));
+      mutate.put({ id: `${(from + n) % KEYS}`, v: `${from}`.padEnd(100, 'x') }).until('decided')));
   }
 }
 
@@ -61,16 +61,16 @@ test.for([
   let ann = await openAnn('sent');
   ann.space.mutate.append('a');
   ann.space.mutate.claim('seat');
-  await ann.device.close();
+  await ann.device.close({ discard: true });
   copyData(stage.path('sent'), stage.path('unaware'));
-  await (await bob.open('team')).mutate.claim('seat').until('committed');
+  await (await bob.open('team')).mutate.claim('seat').until('decided');
   ann = await openAnn('sent');
   ann.device.goOnline();
   await expect.poll(async () => (await bob.open('team')).read((tx) => tx.item.has('log')), PATIENT).toBe(true);
   await expect.poll(() => ann.space.conflicts, PATIENT).toHaveLength(1);
-  await ann.device.close();
+  await ann.device.close({ discard: true });
   await write(bob, writes);
-  await bob.close();
+  await bob.close({ discard: true });
 
   await stage.restart({ limits: SOON });
   const said = await stage.oxbow('compact', ...stage.accessFlags);

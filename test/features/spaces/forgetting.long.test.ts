@@ -36,7 +36,7 @@ async function resultIn(bar: Bar) {
 
 /** Makes the server drop all commits so far. */
 async function pushOut(bar: Bar): Promise<void> {
-  for (let n = 0; n < 8; n++) await bar.mutate.noise(n).until('committed');
+  for (let n = 0; n < 8; n++) await bar.mutate.noise(n).until('decided');
 }
 
 describe('a till that is set up from a backup, after the server has dropped its later commits,', () => {
@@ -91,11 +91,11 @@ describe('a till that is set up from a backup, after the server has dropped its 
 test('a restore lists lost updates whose replica ids the device has long given up', async () => {
   const served = new TestServer(app);
   const device = await openReplica({ app, storage: memory(), sync: [memoryTransport({ clock: systemClock, accept: served.accept })] });
-  onTestFinished(() => device.close());
+  onTestFinished(() => device.close({ discard: true }));
   const bar = await device.open('bar');
   const count = 2 * limits.formerIdsMax;
   for (let csn = 1; csn <= count; csn++) {
-    await bar.mutate.sell('cider').until('committed');
+    await bar.mutate.sell('cider').until('decided');
     device.goOffline();
     served.space('bar').primary.rollBack(csn < count ? csn : 1, `restore-${csn}`);
     device.goOnline();
@@ -127,14 +127,14 @@ test('a page that returns from the cache after very many others does not repeat 
     const isOffline = n < count - 1;
     if (n === count) await pushOut(office);
     const { device, bar } = await visit(isOffline);
-    await bar.mutate.sell('cider').until(isOffline ? 'saved' : 'committed');
-    await device.close();
+    await bar.mutate.sell('cider').until(isOffline ? 'saved' : 'decided');
+    await device.close({ discard: true });
   }
   first.page.comeBack();
   first.device.goOnline();
-  await last.until('committed');
+  await last.until('decided');
   expect(await resultIn(first.bar)).toEqual({ water: 1, tea: 1, cider: count, conflicts: ['maybe-applied'] });
-  await first.device.close();
+  await first.device.close({ discard: true });
 });
 
 test.each([[1_000, undefined], [2_000, true]])('a repeated call says whether it lists all of its %i new IDs', async (count, hasMoreIds) => {

@@ -18,7 +18,7 @@ const PATIENTLY = { timeoutMs: 200_000 };
 test.each(SERVER_KINDS)('on %s, a space that has grown large keeps more commits, also across a restart', async (kind) => {
   const stage = await Stage.start(app, { kind, server: { dev: false, limits: { keptEntriesMax: KEPT } } });
   const { mutate } = await (await stage.device('bob', { dev: false })).open('sheet');
-  for (let from = 0; from < 2 * ROWS_PER_KEPT_FACTOR; from += 1_000) await mutate.fill({ from, count: 1_000, value: 0 }).until('committed');
+  for (let from = 0; from < 2 * ROWS_PER_KEPT_FACTOR; from += 1_000) await mutate.fill({ from, count: 1_000, value: 0 }).until('decided');
   const link = await stage.link();
   const ann = await stage.device('ann', { link, dev: false });
   const sheet = await ann.open('sheet');
@@ -27,7 +27,7 @@ test.each(SERVER_KINDS)('on %s, a space that has grown large keeps more commits,
 
   const shareAfterMissing = async (commits: number, meanwhile?: () => Promise<void>): Promise<number> => {
     ann.goOffline();
-    for (let n = 0; n < commits; n++) await mutate.fill({ from: n * 1_000, count: 1, value: commits }).until('committed');
+    for (let n = 0; n < commits; n++) await mutate.fill({ from: n * 1_000, count: 1, value: commits }).until('decided');
     await meanwhile?.();
     const before = link.bytes.down;
     ann.goOnline();

@@ -59,7 +59,7 @@ test(`the sum of six accounts is right in every snapshot, although the server is
 
   for (let kill = 0; kill < KILLS; kill++) {
     const gifts = giveAll();
-    const settled = gifts.map(({ receipt }) => receipt.until('committed'));
+    const settled = gifts.map(({ receipt }) => receipt.until('decided'));
     // Wait for the first commit. Most of the gifts have no outcome yet when the server is killed.
     await Promise.race(settled);
     await node.end('SIGKILL');
@@ -82,6 +82,6 @@ test(`the sum of six accounts is right in every snapshot, although the server is
   node = await start();
   const late = await replicaOf(node.url, 'late');
   expect(await snapshot(late)).toEqual(expected);
-  await Promise.all([...replicas, reader, late].map((replica) => replica.close()));
+  await Promise.all([...replicas, reader, late].map((replica) => replica.close({ discard: true })));
   expect(await node.end('SIGTERM')).toBe(0);
 });

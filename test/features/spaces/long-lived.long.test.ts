@@ -64,7 +64,7 @@ const callsOfSpace = (space: Space<typeof app>): Calls => ({
     const receipt = space.mutate.put({ id: 'one', title: 'the same row' });
     const stop = receipt.subscribe(heavy());
     await receipt.until('saved', { signal });
-    await receipt.until('committed', { signal });
+    await receipt.until('decided', { signal });
     stop();
   },
   query: () => space.query(heavy()),
@@ -117,7 +117,7 @@ test('a replica does not grow if every public call is repeated', async () => {
   onTestFinished(server.close);
   const replica = await server.backend();
   const team = await replica.open('team');
-  await team.mutate.send({ id: 'first', title: 'First', to: 'other' }).until('committed');
+  await team.mutate.send({ id: 'first', title: 'First', to: 'other' }).until('decided');
   const [ofReplica, ofSpace] = [callsOfReplica(replica), callsOfSpace(team)];
   expect(Object.keys(ofReplica)).toEqual(expect.arrayContaining(methodsOf(replica)));
   expect(Object.keys(ofSpace)).toEqual(expect.arrayContaining(methodsOf(team)));

@@ -25,10 +25,10 @@ async function start() {
   const stage = await Stage.start(app);
   const ann = await stage.device('ann');
   const tally = await ann.open('tally');
-  await tally.mutate.add(10).until('committed');
+  await tally.mutate.add(10).until('decided');
   const backup = await stage.backUp();
   const added = tally.mutate.add(3);
-  await added.until('committed');
+  await added.until('decided');
   const restore = () => stage.restore(backup);
   const listed = () => tally.conflicts.map(({ args }) => args);
   const retry = (by: number) => (tally.conflicts.find(({ args }) => args === by) ?? expect.unreachable()).retry();
@@ -38,7 +38,7 @@ async function start() {
 
 async function loseBoth() {
   const scene = await start();
-  await scene.added.undo().until('committed');
+  await scene.added.undo().until('decided');
   await scene.restore();
   await expect.poll(scene.listed, PATIENT).toEqual([3, -3]);
   return scene;
@@ -47,7 +47,7 @@ async function loseBoth() {
 describe('an undo that was lost with its update', () => {
   test('leaves the conflicts when the update is retried and undone anew', async () => {
     const { listed, retry, total } = await loseBoth();
-    await retry(3).undo().until('committed');
+    await retry(3).undo().until('decided');
     expect(listed()).toEqual([]);
     expect(await total()).toBe(10);
   });
@@ -58,13 +58,13 @@ describe('an undo that was lost with its update', () => {
     const undo = retry(-3);
     const second = again.undo();
     expect(await undo.until('committed')).toEqual({ kind: 'applied' });
-    await second.until('committed');
+    await second.until('decided');
     expect(await total()).toBe(10);
   });
 
   test('is rejected if it is retried without its update', async () => {
     const { retry, total } = await loseBoth();
-    expect(await retry(-3).until('committed')).toMatchObject(WITHOUT_ITS_UPDATE);
+    expect(await retry(-3).until('decided')).toMatchObject(WITHOUT_ITS_UPDATE);
     expect(await total()).toBe(10);
   });
 });
@@ -75,6 +75,6 @@ test('a pending undo is rejected if a restore has lost its update', async () => 
   const undo = added.undo();
   await restore();
   ann.goOnline();
-  expect(await undo.until('committed')).toMatchObject(WITHOUT_ITS_UPDATE);
+  expect(await undo.until('decided')).toMatchObject(WITHOUT_ITS_UPDATE);
   expect(await total()).toBe(10);
 });

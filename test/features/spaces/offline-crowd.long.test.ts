@@ -48,7 +48,7 @@ test('1,000 devices stay current, and the cost of one does not depend on the oth
     server: { dev: false }, rightsOf: (user) => (user === 'boss' ? { '*': 'rw' } : workspaceRights(user)),
   });
   const office = await (await stage.device('boss', { dev: false })).open('office');
-  const hire = (spaces: string[], users: string[]) => office.mutate.hire({ spaces, users }).until('committed');
+  const hire = (spaces: string[], users: string[]) => office.mutate.hire({ spaces, users }).until('decided');
   const reads = vi.spyOn(GroupHost.prototype, 'readNames');
   onTestFinished(() => reads.mockRestore());
 
@@ -95,7 +95,7 @@ test('1,000 devices stay current, and the cost of one does not depend on the oth
     const { device, kept, spaces } = await connect(user, spacesOf(user));
     await hire(spaces.slice(0, 3), ['newcomer']);
     await kept.whenCurrent();
-    await device.close();
+    await device.close({ discard: true });
   });
 
   await hire([], []);

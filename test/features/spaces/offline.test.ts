@@ -22,7 +22,7 @@ const tabOf = (locks: MemoryTabs) => tabs({ driver: locks.tab((task) => void set
 function write(replica: Replica<Album>, names: readonly string[], id: string): Promise<unknown> {
   return Promise.all(names.map(async (name) => {
     const space = await replica.open(name);
-    await space.mutate.put({ id }).until('committed');
+    await space.mutate.put({ id }).until('decided');
     space.close();
   }));
 }
@@ -63,7 +63,7 @@ describe.concurrent('keepOffline', () => {
     expect(await keepOffline(before.replica, [...names, 'page/empty']).whenCurrent())
       .toEqual({ total: 61, available: 61, waiting: 0, refused: [], current: true, stalled: undefined });
     expect(memoryBefore.most).toBeLessThanOrEqual(16);
-    await before.replica.close();
+    await before.replica.close({ discard: true });
 
     await write(bob, ['page/7', 'page/30'], 'b');
     const { replica, reports } = await world.replica({ storage, offline: true });
@@ -91,7 +91,7 @@ describe.concurrent('keepOffline', () => {
         { ...events, received: (frame) => events.received(frame.replace(/,"edits":\d+/, '')) }, address),
     };
     const replica = await openReplica({ app: album, user: 'ann', storage: memory(), sync: [withoutEdits] });
-    onTestFinished(() => replica.close());
+    onTestFinished(() => replica.close({ discard: true }));
     const kept = keepOffline(replica, ['page/1']);
     await until(() => expect(kept.get()).toMatchObject({ current: false, stalled: { code: 'server-outdated' } }));
   });
@@ -108,7 +108,7 @@ describe.concurrent('keepOffline', () => {
     const inFirst = watchMemory(first);
     const kept = keepOffline(third, names);
     await until(() => expect(inFirst.opened).not.toEqual([]));
-    await first.close();
+    await first.close({ discard: true });
     expect(await kept.whenCurrent()).toMatchObject({ available: 40 });
     expect(inThird.opened).toEqual([]);
 
@@ -125,7 +125,7 @@ describe.concurrent('keepOffline', () => {
     const { replica: bob } = await world.replica({ user: 'bob' });
     await write(bob, [...names, 'tree'], 'member guest');
     const tree = await bob.open('tree');
-    for (const id of names) await tree.mutate.put({ id }).until('committed');
+    for (const id of names) await tree.mutate.put({ id }).until('decided');
     const { replica } = await world.replica({ user: 'guest' });
     const ownTree = await replica.open('tree');
     await ownTree.read(() => undefined, { timeoutMs: 60_000 });
@@ -134,9 +134,9 @@ describe.concurrent('keepOffline', () => {
     expect(await kept.whenCurrent()).toMatchObject({ total: 4, available: 4 });
 
     const expel = async (name: string) =>
-      (await bob.open(name)).mutate.remove('member guest').until('committed');
+      (await bob.open(name)).mutate.remove('member guest').until('decided');
     await expel('page/0');
-    await tree.mutate.remove('page/0').until('committed');
+    await tree.mutate.remove('page/0').until('decided');
     await until(async () => expect(await replica.stored()).not.toContain('page/0'));
     await expel('page/1');
     // reason: test data may use any text as an id.
@@ -176,7 +176,7 @@ describe.concurrent('keepOffline', () => {
     const names = ['home', ...namesOf(20)];
     // A forbidden query must not replace the link on which the rights were taken.
     openQuery(bob, 'total', { spaces: ['page/0'] });
-    await Promise.all(names.map(async (name) => (await ann.open(name)).mutate.hidden().until('committed')));
+    await Promise.all(names.map(async (name) => (await ann.open(name)).mutate.hidden().until('decided')));
     const kept = keepOffline(bob, names);
     await kept.whenCurrent();
     await until(() => expect(bob[INSIDES].page.present.machine.spaces.size).toBe(0));
@@ -200,7 +200,7 @@ describe.concurrent('keepOffline', () => {
     // The server's answers are held up, so the head stays absent.
     machine.extend('observer', { frames: { heads: () => true } });
     const page = await bob.open('page');
-    await page.mutate.hidden().until('committed');
+    await page.mutate.hidden().until('decided');
     page.close();
     await until(() => expect(machine.spaces.size).toBe(0));
     expect(await bob.stored()).toEqual(['page']);
@@ -215,7 +215,7 @@ describe.concurrent('keepOffline', () => {
     const addTo = async (names: readonly string[], id: string): Promise<void> => {
       const author = await stage.device('ann');
       for (const name of names) await add(await author.open(name), id);
-      await author.close();
+      await author.close({ discard: true });
     };
     const names = ['unharmed', 'shorter', 'as-long'];
     await addTo(names, 'old');
@@ -244,7 +244,7 @@ describe.concurrent('keepOffline', () => {
     const before = await world.replica({ storage });
     files(await before.replica.open('other'), { cacheBytes: 10 });
     expect(await keepOffline(before.replica, ['team'], { files: true }).whenCurrent()).toMatchObject({ available: 1 });
-    await before.replica.close();
+    await before.replica.close({ discard: true });
 
     const { replica, reports } = await world.replica({ storage, offline: true });
     const kept = keepOffline(replica, ['team'], { files: true });
@@ -253,7 +253,7 @@ describe.concurrent('keepOffline', () => {
     expect(await Promise.all(ids.map((id) => bytesOf(here.blob(id))))).toEqual(contents);
 
     const photo = await photos.add(content(330));
-    await Promise.all([team.mutate.put({ id: '0', photo }).until('committed'), photos.stored(photo)]);
+    await Promise.all([team.mutate.put({ id: '0', photo }).until('decided'), photos.stored(photo)]);
     replica.goOnline();
     await kept.whenCurrent();
     await until(() => expect(replica.health.files?.hereBytes).toBe(330 + 120));
@@ -286,7 +286,7 @@ describe.concurrent('keepOffline', () => {
     const allowed = new Promise<void>((resolve) => { allow = resolve; });
     world.meddle = (what, pass) => (what.startsWith('POST') ? allowed.then(pass) : pass());
     const photo = await bob.photos.add(content(150));
-    await bob.team.mutate.put({ id: 'a', photo }).until('committed');
+    await bob.team.mutate.put({ id: 'a', photo }).until('decided');
     const { replica } = await world.replica();
     expect(await keepOffline(replica, ['team'], { files: true }).whenCurrent()).toMatchObject({ available: 1 });
     allow();
@@ -299,9 +299,9 @@ describe.concurrent('keepOffline', () => {
     const storage = memory();
     const before = await world.replica({ storage });
     await keepOffline(before.replica, ['page/0']).whenCurrent();
-    await before.replica.close();
+    await before.replica.close({ discard: true });
     const replica = await openReplica<Album>({ app: { ...album, version: 2 }, storage });
-    onTestFinished(() => replica.close());
+    onTestFinished(() => replica.close({ discard: true }));
     const kept = keepOffline(replica, ['page/0']);
     await until(() => expect(kept.get().available).toBe(1));
     expect(await rowsOffline(replica, 'page/0')).toEqual(['a']);
@@ -321,7 +321,7 @@ describe.concurrent('keepOffline', () => {
     kept.stop();
     await expect(waiting).rejects.toMatchObject({ code: 'offline-stopped' });
     const closed = expect(keepOffline(replica, ['a']).whenCurrent()).rejects.toMatchObject({ code: 'replica-closed' });
-    await replica.close();
+    await replica.close({ discard: true });
     await closed;
   });
 });
@@ -340,7 +340,7 @@ test('discard deletes the updates and files of a lost space, and later work else
   guest.team.mutate.send({ to: 'home', page: { id: 'sent' } });
   const later = home.mutate.put({ id: 'later' });
   guest.team.close();
-  await (await bob.open('team')).mutate.remove('member guest').until('committed');
+  await (await bob.open('team')).mutate.remove('member guest').until('decided');
   guest.replica.goOnline();
   await until(() => expect(guest.replica.unfinished).toContainEqual(
     expect.objectContaining({ space: 'team', pending: 2, files: 1, lost: true })));
@@ -351,7 +351,7 @@ test('discard deletes the updates and files of a lost space, and later work else
   await until(() => expect(guest.replica.unfinished).toEqual([]));
   expect(guest.replica.health).toMatchObject({ unsynced: 0, conflicts: 0, files: { unsynced: 0, hereBytes: 0 } });
   expect(home.query((tx) => tx.page.all().map(({ id }) => id))).toEqual(['later', 'member guest']);
-  await guest.replica.close();
+  await guest.replica.close({ discard: true });
   const { replica } = await world.replica({ user: 'guest', storage, offline: true });
   expect([await replica.stored(), replica.health.unsynced]).toEqual([['home'], 0]);
 });

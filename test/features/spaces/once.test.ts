@@ -48,7 +48,7 @@ describe('`tx.id()` differs between spaces that are written in the same millisec
     const shown = office.query((tx) => tx.order.all());
     expect(shown.map(({ at }) => at)).toEqual(Array(40).fill(now));
     meg.goOnline();
-    for (const receipt of receipts) await receipt.until('committed');
+    for (const receipt of receipts) await receipt.until('decided');
     expect(await ordersAt(meg)).toEqual(shown);
   });
 
@@ -67,7 +67,7 @@ describe('an update is applied once although the history is erased in between', 
     const stage = await Stage.start(app);
     const laptop = await stage.device('ann');
     const till = await laptop.open('till');
-    await till.mutate.book(1).until('committed');
+    await till.mutate.book(1).until('decided');
     laptop.goOffline();
     const receipt = till.mutate.book(10);
     await receipt.until('saved');
@@ -77,7 +77,7 @@ describe('an update is applied once although the history is erased in between', 
     await totalAt(phone);
     await phone.importUnsynced(await laptop.exportUnsynced());
     await expect.poll(() => totalAt(phone), PATIENT).toBe(11);
-    await phone.close();
+    await phone.close({ discard: true });
     await stage.restart();
     await stage.forgetHistory('till');
     laptop.goOnline();
@@ -101,7 +101,7 @@ describe('an update is applied once although the history is erased in between', 
     await ann.device.peers.connect(await bob.device.peers.answer(await ann.device.peers.invite()));
     await stage.stop();
     await ann.till.mutate.book(10).until('shared');
-    await ann.device.close();
+    await ann.device.close({ discard: true });
     bob.device.goOffline();
 
     await stage.restart({ peers: { file: stage.path('peers.json') } });
@@ -109,7 +109,7 @@ describe('an update is applied once although the history is erased in between', 
     await expect.poll(() => totalAt(without), PATIENT).toBe(10);
     await stage.forgetHistory('till');
     bob.device.goOnline();
-    await bob.till.mutate.book(1).until('committed');
+    await bob.till.mutate.book(1).until('decided');
     await expect.poll(() => bob.till.pending(), PATIENT).toEqual([]);
     expect(await totalAt(bob.device)).toBe(11);
   }, 240_000);
@@ -119,7 +119,7 @@ test('work of `transact` that a restore has lost is repeated by its id, and not 
   const stage = await Stage.start(app);
   const backend = await stage.device('backend');
   const till = await backend.open('till');
-  await till.mutate.book(1).until('committed');
+  await till.mutate.book(1).until('decided');
   const backup = await stage.backUp();
   const setTotal = () => backend.transact(['till'], { id: 'correction', ...READ }, (tx) => {
     tx.in('till').sum.put({ id: 'total', euros: 5 });
@@ -141,7 +141,7 @@ test('an imported update that a restore has lost is listed as a conflict, and is
   const stage = await Stage.start(app);
   const laptop = await stage.device('ann');
   const till = await laptop.open('till');
-  await till.mutate.book(1).until('committed');
+  await till.mutate.book(1).until('decided');
   const backup = await stage.backUp();
   laptop.goOffline();
   till.mutate.book(10);
@@ -154,7 +154,7 @@ test('an imported update that a restore has lost is listed as a conflict, and is
   const importer = await stage.device('ann', { storage: storage() });
   for (const device of [tablet, bob, importer]) await totalAt(device);
   const { till: receipts = [] } = await importer.importUnsynced(unsynced);
-  for (const receipt of receipts) await receipt.until('committed');
+  for (const receipt of receipts) await receipt.until('decided');
   for (const device of [tablet, bob]) expect(await totalAt(device)).toBe(111);
   await importer.close();
   await stage.restore(backup);
@@ -170,15 +170,15 @@ test('an imported update that a restore has lost is listed as a conflict, and is
   // The tablet never got the arguments of the update that spans two spaces.
   expect((await lostAt(tablet)).map(({ args }) => args)).toEqual([10, 100]);
   expect(await lostAt(bob)).toEqual([]);
-  await lost[1]?.retry().until('committed');
+  await lost[1]?.retry().until('decided');
   expect(await totalAt(phone)).toBe(101);
 
   phone.goOffline();
   laptop.goOnline();
-  await last.until('committed');
+  await last.until('decided');
   const late = lost[0]?.retry();
   phone.goOnline();
-  await late?.until('committed');
+  await late?.until('decided');
   expect(await totalAt(phone)).toBe(111);
   expect(await ordersAt(phone)).toHaveLength(1);
   expect(await lostAt(phone)).toEqual([]);

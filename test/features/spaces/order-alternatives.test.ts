@@ -20,13 +20,13 @@ const app = defineApp({
 test('a booking that the server moves to another room comes before a later one for that room', async () => {
   const stage = await Stage.start(app);
   const [ann, bob] = [await stage.device('ann', { offline: true }), await stage.device('bob')];
-  await (await bob.open('bob')).mutate.book({ room: 'a', hour: 9 }).until('committed');
+  await (await bob.open('bob')).mutate.book({ room: 'a', hour: 9 }).until('decided');
   // The space that is opened first would be sent first.
   const [team, home] = [await ann.open('team'), await ann.open('home')];
   const earlier = home.mutate.book({ room: 'a', hour: 9, orElse: 'b' });
   const later = team.mutate.book({ room: 'b', hour: 9 });
   await later.until('saved');
   ann.goOnline();
-  const outcomes = await Promise.all([earlier.until('committed'), later.until('committed')]);
+  const outcomes = await Promise.all([earlier.until('decided'), later.until('decided')]);
   expect(outcomes.map(({ kind }) => kind)).toEqual(['alternative', 'rejected']);
 });

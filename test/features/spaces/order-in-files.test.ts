@@ -41,7 +41,7 @@ async function exported(...homes: string[]) {
   const phone = await stage.device('ann');
   for (const name of new Set([...homes, 'notes'])) {
     const space = await laptop.open(name);
-    await space.mutate.append({ to: name, text: '' }).until('committed');
+    await space.mutate.append({ to: name, text: '' }).until('decided');
     if (name !== 'rooms') await textAt(phone, name);
   }
   laptop.goOffline();
@@ -77,7 +77,7 @@ describe('if a space of a file lacks its data', () => {
 
     phone.goOnline();
     const second = await phone.importUnsynced(file);
-    for (const receipt of Object.values(second).flat()) await receipt.until('committed');
+    for (const receipt of Object.values(second).flat()) await receipt.until('decided');
     expect(await textAt(phone, 'lobby')).toBe([...homes.keys()].join(''));
   }, 120_000);
 
@@ -132,8 +132,8 @@ it('a crash during a large import keeps no space without the updates that it fol
   const phone = await stage.device('ann', { storage: dyingAfterFirstUpdates(storage) });
   const hall = await laptop.open('hall');
   const rooms = await laptop.open('rooms');
-  await hall.mutate.append({ to: 'hall', text: '' }).until('committed');
-  await rooms.mutate.append({ to: 'rooms', text: '' }).until('committed');
+  await hall.mutate.append({ to: 'hall', text: '' }).until('decided');
+  await rooms.mutate.append({ to: 'rooms', text: '' }).until('decided');
   await textAt(phone, 'hall');
   await textAt(phone, 'rooms');
   await stage.stop();
@@ -145,7 +145,7 @@ it('a crash during a large import keeps no space without the updates that it fol
   for (let count = 0; count < persistOpsTarget; count++) hall.mutate.append({ to: 'hall', text: '', padding });
 
   await phone.importUnsynced(await laptop.exportUnsynced());
-  await phone.close();
+  await phone.close({ discard: true });
 
   const restarted = await stage.device('ann', { storage });
   expect((await restarted.open('hall')).pending().length).toBe(persistOpsTarget + 2);
@@ -165,8 +165,8 @@ it('a crash during an import in a second tab keeps no update without its predece
   const second = await newTab();
   const hall = await laptop.open('hall');
   const rooms = await laptop.open('rooms');
-  await hall.mutate.append({ to: 'hall', text: '' }).until('committed');
-  await rooms.mutate.append({ to: 'rooms', text: '' }).until('committed');
+  await hall.mutate.append({ to: 'hall', text: '' }).until('decided');
+  await rooms.mutate.append({ to: 'rooms', text: '' }).until('decided');
   await textAt(second, 'hall');
   await textAt(second, 'rooms');
   await stage.stop();
@@ -183,8 +183,8 @@ it('a crash during an import in a second tab keeps no update without its predece
     const space = await first.open(name);
     await expect.poll(() => space.pending().length, PATIENT).toBeGreaterThan(0);
   }
-  await second.close();
-  await first.close();
+  await second.close({ discard: true });
+  await first.close({ discard: true });
 
   const restarted = await stage.device('ann', { storage });
   expect((await restarted.open('hall')).pending()).toHaveLength(2);

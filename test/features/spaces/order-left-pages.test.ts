@@ -37,13 +37,13 @@ it('an update follows an unsaved one whose number another page has used meanwhil
 
   browser.open();
   const second = await open(false);
-  await (await second.open('work')).mutate.put({ id: 'roof', title: 'Roof' }).until('committed');
-  await second.close();
+  await (await second.open('work')).mutate.put({ id: 'roof', title: 'Roof' }).until('decided');
+  await second.close({ discard: true });
 
   page.comeBack();
   first.goOnline();
-  await Promise.all([earlier.until('committed'), later.until('committed')]);
+  await Promise.all([earlier.until('decided'), later.until('decided')]);
   const title = await (await first.open('inbox')).read((tx) => tx.card.get('lunch')?.title);
-  await first.close();
+  await first.close({ discard: true });
   expect(title).toBe('make it one');
 });

@@ -31,7 +31,7 @@ beforeEach(async () => {
   };
 });
 afterEach(async () => {
-  for (const replica of opened.splice(0).reverse()) await replica.close();
+  for (const replica of opened.splice(0).reverse()) await replica.close({ discard: true });
   await node.close();
   rmSync(data, { recursive: true, force: true });
 });
@@ -41,7 +41,7 @@ it.each(['a new', 'an older'])('an update of %s tab follows one that waits in a 
   const older = age === 'an older' ? await newTab() : undefined;
   await older?.open('private');
   const work = await first.open('work');
-  await work.mutate.put({ id: 'roof', title: 'Roof' }).until('committed');
+  await work.mutate.put({ id: 'roof', title: 'Roof' }).until('decided');
   first.goOffline();
   const earlier = Array.from({ length: 1_500 }, (_, i) => work.mutate.put({ id: `${i}`, title: '' }));
   earlier.push(work.mutate.send({ to: 'inbox', id: 'lunch', title: 'at twelve' }));
@@ -51,24 +51,24 @@ it.each(['a new', 'an older'])('an update of %s tab follows one that waits in a 
   const later = (await second.open('private')).mutate.send({ to: 'inbox', id: 'lunch', title: 'make it one' });
   await later.until('saved');
   first.goOnline();
-  await Promise.all([earlier.at(-1)?.until('committed'), later.until('committed')]);
+  await Promise.all([earlier.at(-1)?.until('decided'), later.until('decided')]);
   expect(await (await first.open('inbox')).read((tx) => tx.card.get('lunch')?.title, { timeoutMs: 60_000 })).toBe('make it one');
 });
 
 it('all tabs take an overtaken update back, and it stays overtaken when another tab gets the server', async () => {
   const [first, second] = [await newTab(), await newTab()];
   const [team, home] = [await second.open('team'), await second.open('home')];
-  await team.mutate.put({ id: 'roof', title: 'Roof' }).until('committed');
+  await team.mutate.put({ id: 'roof', title: 'Roof' }).until('decided');
   first.goOffline();
   const older = team.mutate.send({ to: 'home', id: 'lunch', title: 'at twelve' });
   const newer = home.mutate.put({ id: 'lunch', title: 'make it one' });
   rights = { home: 'rw' };
   first.goOnline();
-  await newer.until('committed');
+  await newer.until('decided');
   await expect.poll(() => older.outcome).toEqual({ kind: 'rejected', code: 'overtaken' });
 
   rights = { '*': 'rw' };
-  await first.close();
-  expect(await older.until('committed')).toEqual({ kind: 'rejected', code: 'overtaken' });
+  await first.close({ discard: true });
+  expect(await older.until('decided')).toEqual({ kind: 'rejected', code: 'overtaken' });
   expect(await home.read((tx) => tx.card.get('lunch')?.title, { timeoutMs: 60_000 })).toBe('make it one');
 });

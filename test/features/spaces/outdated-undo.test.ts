@@ -35,9 +35,9 @@ describe('the offline undo of a booking', () => {
     const { bob, bobs, anns } = await twoGuests();
     bob.goOffline();
     const undo = bobs.mutate.book(args).undo();
-    await anns.mutate.book(ANNS).until('committed');
+    await anns.mutate.book(ANNS).until('decided');
     bob.goOnline();
-    expect(await undo.until('committed')).toMatchObject(OUTDATED);
+    expect(await undo.until('decided')).toMatchObject(OUTDATED);
     expect(await rowsIn(anns)).toEqual([ANNS, row]);
     expect(bobs.conflicts.map(({ name, changed }) => [name, changed]))
       .toEqual([['book', undefined], ['cancel', undefined]]);
@@ -53,12 +53,12 @@ describe('the offline undo of a booking', () => {
     ['rejected', 'the first choice is free again', (anns: Hotel) => anns.mutate.cancel(ANNS), [BOBS]],
   ] as const)('that showed an alternative is %s after a restart if %s', async ([kind, , hers, rows]) => {
     const { startBob, bob, bobs, anns } = await twoGuests();
-    await anns.mutate.book(ANNS).until('committed');
+    await anns.mutate.book(ANNS).until('decided');
     await rowsIn(bobs);
     bob.goOffline();
     await bobs.mutate.book(OR_RED).undo().until('saved');
-    await bob.close();
-    await hers(anns)?.until('committed');
+    await bob.close({ discard: true });
+    await hers(anns)?.until('decided');
 
     const again = await (await startBob()).open('hotel');
     await synced(again);
@@ -71,7 +71,7 @@ describe('the offline undo of a booking', () => {
     const { bob, bobs, anns } = await twoGuests();
     bob.goOffline();
     bobs.mutate.book(BOBS).undo().undo();
-    await anns.mutate.book(ANNS).until('committed');
+    await anns.mutate.book(ANNS).until('decided');
     bob.goOnline();
     await synced(bobs);
     expect(await rowsIn(anns)).toEqual([ANNS, BOBS]);
@@ -83,13 +83,13 @@ describe('the offline undo of a booking', () => {
     bob.goOffline();
     const booked = bobs.mutate.book(BOBS);
     booked.undo();
-    await anns.mutate.book(ANNS).until('committed');
+    await anns.mutate.book(ANNS).until('decided');
     const shown = new Set<string>();
     const live = bobs.live((tx) => [tx.waiting.has('bob'), tx.booking.get('blue')?.guest].join());
     live.subscribe(() => shown.add(live.get()));
     bob.goOnline();
     await synced(bobs);
-    await booked.undo().until('committed');
+    await booked.undo().until('decided');
     await expect.poll(() => [...shown].filter((one) => one !== 'false,')).toEqual(['true,ann', 'false,ann']);
   });
 });

@@ -38,13 +38,13 @@ const moneyAt = (replica: Replica, at: Date | number) =>
 describe('the past of several spaces', () => {
   it('cannot be read if the server does not keep it, or before it was kept', async () => {
     const first = await serve(0);
-    await (await first.open('home/ann')).mutate.give({ to: 'home/bob', amount: 1 }).until('committed');
+    await (await first.open('home/ann')).mutate.give({ to: 'home/bob', amount: 1 }).until('decided');
     await expect(moneyAt(first, Date.now())).rejects.toMatchObject({ code: 'history-off' });
     await expect(moneyAt(first, NaN)).rejects.toMatchObject({ code: 'bad-moment' });
-    await first.close();
+    await first.close({ discard: true });
     const second = await serve(DAY_MS);
     await expect(moneyAt(second, Date.now() - DAY_MS / 2)).rejects.toMatchObject({ code: 'history-missing' });
-    await second.close();
+    await second.close({ discard: true });
   });
 });
 
@@ -68,13 +68,13 @@ describe('the past of an app that has migrated its rows', () => {
     node = createServer({ app: version, data, port: 0, auth: { devAuth: true }, limits: { historyMs: DAY_MS } });
     const { url } = await node.listen();
     const replica = await openReplica({ app: version, storage: memory(), sync: [server(url, { token: 'dev:ann' })] });
-    onTestFinished(() => replica.close());
-    await (await replica.open('shop')).mutate.put(row).until('committed');
+    onTestFinished(() => replica.close({ discard: true }));
+    await (await replica.open('shop')).mutate.put(row).until('decided');
     const at = Date.now();
     await sleep(5);
     const read = (name: 'price' | 'fee', then: number) =>
       replica.read(['shop'], (tx) => tx.in('shop')[name].all().find(({ id }) => id === 'tea'), { at: then, timeoutMs });
-    return { at, read, close: () => replica.close() };
+    return { at, read, close: () => replica.close({ discard: true }) };
   }
 
   it('is shown in the present form, and a table whose step was dropped cannot be read', async () => {

@@ -38,7 +38,7 @@ async function behind({ bytesMax = Infinity, changeBinary = (frame) => frame }: 
   const device = await openReplica({
     app, storage: memory(), sync: [server(url, { token: backend.backendToken })], onReport: (error) => reports.push(error),
   });
-  onTestFinished(() => device.close());
+  onTestFinished(() => device.close({ discard: true }));
   return { device, reports, direct: await backend.device('bob') };
 }
 
@@ -60,7 +60,7 @@ test('a batch of small updates passes a gateway of 32 KiB', async () => {
 test.each([['commits', 60], ['all rows', 600]])('%s of a space reach a device through a gateway of 32 KiB', async (_what, count) => {
   const { device, direct } = await behind({ bytesMax: 32 * 1024 });
   const written = await direct.open('notes');
-  await cards(count).map((card) => written.mutate.put(card)).at(-1)?.until('committed');
+  await cards(count).map((card) => written.mutate.put(card)).at(-1)?.until('decided');
   const notes = await device.open('notes');
   await expect.poll(() => notes.query((tx) => tx.card.all().length), PATIENT).toBe(count);
 }, 60_000);
@@ -81,7 +81,7 @@ test('a device gets plain frames after a compressed one that it cannot inflate',
       return frame.subarray(0, -8);
     },
   });
-  await (await direct.open('notes')).mutate.put({ id: 'long', title: 'a'.repeat(40_000) }).until('committed');
+  await (await direct.open('notes')).mutate.put({ id: 'long', title: 'a'.repeat(40_000) }).until('decided');
   const notes = await device.open('notes');
   await expect.poll(() => notes.query((tx) => tx.card.has('long')), PATIENT).toBe(true);
   expect(spoiled).toBe(1);
@@ -101,7 +101,7 @@ test('a device gets plain frames after one of a busy space was changed on its wa
   const write = async (): Promise<void> => {
     const title = `${1_000 + titles.length}`;
     titles.push(title);
-    await written.mutate.put({ id: title, title }).until('committed');
+    await written.mutate.put({ id: title, title }).until('decided');
   };
   await expect.poll(() => write().then(() => spoiled), { ...PATIENT, interval: 1 }).toBeGreaterThan(0);
   await write();

@@ -86,7 +86,7 @@ async function startWorld() {
       app, user: 'ann', dev: false, storage: memory(), sync: [{ ...transport, features }], onReport: () => undefined,
       virtual: { clock: throttled, entropy },
     }));
-    onTestFinished(() => clock.during(replica.close()));
+    onTestFinished(() => clock.during(replica.close({ discard: true })));
     const space = await clock.during(replica.open('team'));
     await pass(2);
     isThrottled = isHidden;

@@ -77,7 +77,7 @@ async function startWith(app: App, jobs: AnyJob[], options?: Stage<App>['options
 }
 
 async function resultOf(receipt: Receipt | undefined): Promise<string | undefined> {
-  const outcome = await receipt?.until('committed');
+  const outcome = await receipt?.until('decided');
   return outcome?.kind === 'rejected' ? outcome.code : outcome?.kind;
 }
 
@@ -100,7 +100,7 @@ describe('a rollback', () => {
     await stage.stop();
     first.team.mutate.save([{ id: 'b' }]);
     first.replica.goOffline();
-    await first.replica.close();
+    await first.replica.close({ discard: true });
     const { team, jobs } = await deploy(stage, older, first.storage);
     expect(await resultOf(team.mutate.patch({ id: 'a', title: 'Roof' }))).toBe('applied');
     expect(await jobs()).toEqual([{ id: 'a', code: 7, title: 'Roof' }, { id: 'b' }]);
@@ -127,7 +127,7 @@ describe('a rollback', () => {
     const { stage, first } = await startWith(newer, []);
     await stage.stop();
     first.team.mutate.save([{ id: 'a', code: 7 }]);
-    await first.replica.close();
+    await first.replica.close({ discard: true });
     const { replica, team, jobs } = await deploy(stage, older, first.storage);
     const later = team.mutate.save([{ id: 'b' }]);
     await expectWarning(stage, 'update-newer');
@@ -136,7 +136,7 @@ describe('a rollback', () => {
     await replica.discard('team');
     expect(await resultOf(later)).toBe('applied');
     expect(await jobs()).toEqual([{ id: 'b' }]);
-    await replica.close();
+    await replica.close({ discard: true });
     const back = await deploy(stage, newer, first.storage);
     expect(await resultOf(back.team.conflicts[0]?.retry())).toBe('applied');
     expect(await back.jobs()).toEqual([{ id: 'a', code: 7 }, { id: 'b' }]);
@@ -144,7 +144,7 @@ describe('a rollback', () => {
 
   test.each(['saved', 'committed'] as const)('reports that the undo of a %s deletion lacks a newer field', async (until) => {
     const { stage, first } = await startWith(newer, [{ id: 'a', code: 7 }, { id: 'b' }]);
-    await first.replica.close();
+    await first.replica.close({ discard: true });
     const { team, jobs } = await deploy(stage, older);
     await jobs();
     for (const [id, codes] of [['b', []], ['a', ['undo-partial']]] as const) {
@@ -157,7 +157,7 @@ describe('a rollback', () => {
 
   test.each(['saved', 'committed'] as const)('reports the same of a %s deletion in another space', async (until) => {
     const { stage, first } = await startWith(newer, [{ id: 'a', code: 7 }, { id: 'b' }]);
-    await first.replica.close();
+    await first.replica.close({ discard: true });
     const { replica, jobs } = await deploy(stage, older);
     const desk = await replica.open('desk');
     await jobs();
@@ -211,7 +211,7 @@ describe('a row whose step fails', () => {
 
   test.each(['migrated', 'idle'])('gets the corrected step in a copy that was exported from the %s space', async (state) => {
     const { stage, first } = await startWith(labelled, [odd('a'), { id: 'b', labels: 'z' }]);
-    await first.replica.close();
+    await first.replica.close({ discard: true });
     await stage.restart({ app: faulty });
     if (state === 'migrated') await (await open(stage, faulty)).jobs();
     await stage.oxbow('space', 'export', 'team', '--to', stage.path('team.jsonl'), ...stage.accessFlags);
@@ -234,7 +234,7 @@ describe('a row whose step fails', () => {
 
   test.each(['the server', 'only the device'])('takes unsent work after the correction, but no old values, if it had failed on %s', async (where) => {
     const { stage, first } = await startWith(labelled, [odd('a')]);
-    await first.replica.close();
+    await first.replica.close({ discard: true });
     const isOnline = where === 'the server';
     await (isOnline ? stage.restart({ app: faulty }) : stage.stop());
     const { team, jobs } = await open(stage, faulty, first.storage);
@@ -285,7 +285,7 @@ describe('a row whose step fails', () => {
     const remove = (id: string) => (home === 'team' ? mutate.remove(id) : mutate.removeIn(['team', id]));
     const [failed, sound] = [remove('a'), remove('b')];
     expect(() => failed.undo()).toThrow('migration had failed');
-    await sound.until('committed');
+    await sound.until('decided');
     expect(() => failed.undo()).toThrow(expect.objectContaining({ code: 'undo-unknown' }));
     expect(await resultOf(sound.undo())).toBe('applied');
   });
@@ -301,7 +301,7 @@ describe('a row whose step fails', () => {
 
   test('is read from the past with the corrected step, like one that a step has harmed', async () => {
     const { stage, first } = await startWith(labelled, [odd('a'), { id: 'b', labels: 'xy' }], { server: { limits: { historyMs: 3_600_000 } } });
-    await first.replica.close();
+    await first.replica.close({ discard: true });
     await stage.restart();
     const at = new Date();
     expect(await (await deploy(stage, splitAt(/(?:)/))).jobs()).toMatchObject([odd('a'), { tags: ['x', 'y'] }]);

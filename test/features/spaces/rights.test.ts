@@ -42,14 +42,14 @@ async function device(user: string, { sync = [], ...options }: Partial<OpenOptio
     app, user, storage: memory(), onReport: () => undefined, ...options,
     sync: [server(url, { token: user }), ...sync],
   });
-  started.push(replica);
+  started.push({ close: () => replica.close({ discard: true }) });
   return replica;
 }
 
 async function fill(...names: string[]): Promise<void> {
   const boss = await device('boss');
   await Promise.all(names.map(async (name) =>
-    (await boss.open(name)).mutate.put({ id: 'card', title: name }).until('committed')));
+    (await boss.open(name)).mutate.put({ id: 'card', title: name }).until('decided')));
 }
 
 it('all tabs show a changed right and can list spaces, and the right is known offline', async () => {
@@ -68,7 +68,7 @@ it('all tabs show a changed right and can list spaces, and the right is known of
   for (const one of both) expect((await one.spaces('*', { timeoutMs: WAIT.timeout })).names).toEqual(['a', 'b']);
   await expect.poll(shown, WAIT).toEqual([['r', 1], ['r', 1]]);
 
-  for (const one of both.reverse()) await one.close();
+  for (const one of both.reverse()) await one.close({ discard: true });
   const reloaded = await device('ann', { storage, offline: true });
   expect((await reloaded.open('a')).right).toBe('r');
   await expect(reloaded.spaces('*')).rejects.toMatchObject({ code: 'list-unavailable' });

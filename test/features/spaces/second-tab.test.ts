@@ -26,12 +26,12 @@ async function pausedAt(nthRead: number) {
   onTestFinished(useSmallPages(2));
   const stage = await Stage.start(app, { server: { limits: { keptEntriesMax: 4 } }, rightsOf: () => ({ '*': 'ask' }) });
   const bobs = await (await stage.device('bob')).open('notes');
-  for (let id = 0; id < 20; id++) await bobs.mutate.add(id).until('committed');
+  for (let id = 0; id < 20; id++) await bobs.mutate.add(id).until('decided');
   const [browser, disk] = [new MemoryTabs(), memory()];
   const newTab = (storage: Storage) => stage.device('ann', { storage, sync: [tabs({ driver: browser.tab((task) => void setTimeout(task)) })] });
   const loading = await newTab(disk);
   await (await loading.open('notes')).read(() => undefined);
-  await loading.close();
+  await loading.close({ discard: true });
   const leader = await newTab(disk);
   const leaders = await leader.open('notes');
   await leaders.read(() => undefined);
@@ -57,7 +57,7 @@ async function pausedAt(nthRead: number) {
 describe.each(Object.entries(READS))('%s the read of a second tab', (_, nthRead) => {
   test('the leader tab writes, and sends only what the disk lacked', async () => {
     const { stage, leader, leaders, resume } = await pausedAt(nthRead);
-    await leaders.mutate.add(20).until('committed');
+    await leaders.mutate.add(20).until('decided');
     leader.goOffline();
     await leaders.mutate.add(21).until('saved');
     const { space, firstShown } = await resume();
@@ -78,7 +78,7 @@ describe.each(Object.entries(READS))('%s the read of a second tab', (_, nthRead)
 
   test('the right ends, and the tab never shows a row', async () => {
     const { bobs, leaders, resume } = await pausedAt(nthRead);
-    await bobs.mutate.ban('ann').until('committed');
+    await bobs.mutate.ban('ann').until('decided');
     await expect.poll(() => leaders.query((tx) => tx.note.all()), PATIENT).toEqual([]);
     expect((await resume()).firstShown).toBe(0);
   });
@@ -86,10 +86,10 @@ describe.each(Object.entries(READS))('%s the read of a second tab', (_, nthRead)
   test('the leader tab goes away, and the second one carries on', async () => {
     const { stage, bobs, leader, leaders, resume } = await pausedAt(nthRead);
     await leaders.mutate.add(20).until('saved');
-    await leader.close();
+    await leader.close({ discard: true });
     const { space, firstShown } = await resume();
     expect(firstShown).toBe(21);
-    await space.mutate.add(21).until('committed');
+    await space.mutate.add(21).until('decided');
     await expect.poll(() => bobs.query((tx) => tx.note.scan().count()), PATIENT).toBe(22);
     expect(stage.reports).toEqual([]);
   });

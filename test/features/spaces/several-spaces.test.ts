@@ -265,7 +265,7 @@ describe('an update over several spaces', () => {
     await replica.open('attic');
     hall.mutate.store('lamp');
     const { args } = hall.mutate.store('vase').undo();
-    await replica.close();
+    await replica.close({ discard: true });
     expect([args, reports]).toEqual(['lamp', []]);
   });
 

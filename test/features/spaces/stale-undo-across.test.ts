@@ -50,7 +50,7 @@ async function office(order = ['team', 'board']) {
   const link = await stage.link();
   const ann = await stage.device('ann', { link });
   const ben = await stage.device('ben');
-  for (const name of order) await (await ann.open(name)).mutate.put({ id: 'a', text: 'old' }).until('committed');
+  for (const name of order) await (await ann.open(name)).mutate.put({ id: 'a', text: 'old' }).until('decided');
   const team = await ann.open('team');
   const bens = { team: await ben.open('team'), board: await ben.open('board') };
   const onServer = (space: keyof typeof bens) => bens[space].read((tx) => tx.card.get('a')?.text);
@@ -77,7 +77,7 @@ describe('the undo of an update that writes to two spaces', () => {
   ] as const)('is a conflict if it erases an edit in %s, with %s applied before %s', async ([edited, ...order]) => {
     const { team, bens, unanswered } = await office(order);
     await unanswered(async () => {
-      await bens[edited].mutate.put(BENS).until('committed');
+      await bens[edited].mutate.put(BENS).until('decided');
       team.mutate.label(NEW).undo();
     });
     expect(team.conflicts).toMatchObject([{ name: 'label', changed: 'undo', overwritten: undefined }]);
@@ -87,10 +87,10 @@ describe('the undo of an update that writes to two spaces', () => {
   test('is a conflict if a snapshot of the other space hides what it has erased', async () => {
     const { team, bens, unanswered } = await office();
     await unanswered(async () => {
-      await bens.board.mutate.put(BENS).until('committed');
+      await bens.board.mutate.put(BENS).until('decided');
       team.mutate.label(NEW).undo();
     }, async () => {
-      for (let n = 0; n < 8; n++) await bens.board.mutate.noise(n).until('committed');
+      for (let n = 0; n < 8; n++) await bens.board.mutate.noise(n).until('decided');
     });
     expect(team.conflicts).toMatchObject([{ name: 'label', changed: 'undo' }]);
   });
@@ -98,7 +98,7 @@ describe('the undo of an update that writes to two spaces', () => {
   test('stays silent if the teammate has edited another row', async () => {
     const { team, bens, unanswered } = await office();
     await unanswered(async () => {
-      await bens.board.mutate.put({ ...BENS, id: 'b' }).until('committed');
+      await bens.board.mutate.put({ ...BENS, id: 'b' }).until('decided');
       for (const there of ['one', 'two']) team.mutate.label({ ...NEW, there }).undo();
     });
     expect(team.conflicts).toEqual([]);
@@ -108,10 +108,10 @@ describe('the undo of an update that writes to two spaces', () => {
     const { team, bens, onServer, unanswered } = await office();
     const labels: ReturnType<typeof team.mutate.label>[] = [];
     await unanswered(async () => {
-      await bens.board.mutate.put(BENS).until('committed');
+      await bens.board.mutate.put(BENS).until('decided');
       labels.push(team.mutate.label(NEW));
     });
-    for (const label of labels) await label.undo().until('committed');
+    for (const label of labels) await label.undo().until('decided');
     expect(await onServer('board')).toBe("Ben's");
   });
 
@@ -119,10 +119,10 @@ describe('the undo of an update that writes to two spaces', () => {
     const { team, bens, unanswered } = await office();
     const labels: ReturnType<typeof team.mutate.label>[] = [];
     await unanswered(async () => {
-      await bens.board.mutate.put(BENS).until('committed');
+      await bens.board.mutate.put(BENS).until('decided');
       labels.push(team.mutate.label(NEW));
     }, async () => {
-      for (let n = 0; n < 8; n++) await bens.board.mutate.noise(n).until('committed');
+      for (let n = 0; n < 8; n++) await bens.board.mutate.noise(n).until('decided');
     });
     expect(() => labels[0]?.undo()).toThrow(expect.objectContaining({ code: 'undo-unknown' }));
   });
@@ -131,7 +131,7 @@ describe('the undo of an update that writes to two spaces', () => {
 test('an erased edit is restored if the update only reads the other space', async () => {
   const { ann, team, bens, onServer, unanswered } = await office();
   await unanswered(async () => {
-    await bens.team.mutate.put(BENS).until('committed');
+    await bens.team.mutate.put(BENS).until('decided');
     team.mutate.sign('new').undo();
   });
   const [conflict = expect.unreachable()] = team.conflicts;
@@ -139,6 +139,6 @@ test('an erased edit is restored if the update only reads the other space', asyn
   board.mutate.put({ id: 'copy', text: '' });
   expect(() => restoreOverwritten(team, conflict)).toThrow("'sign' would now write to another space");
   board.mutate.remove('copy');
-  await restoreOverwritten(team, conflict).until('committed');
+  await restoreOverwritten(team, conflict).until('decided');
   expect([await onServer('team'), team.conflicts]).toEqual(["Ben's", []]);
 });

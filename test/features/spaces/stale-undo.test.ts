@@ -75,7 +75,7 @@ async function office() {
   const ann = await open();
   const anns = await ann.open('team');
   const bens = await (await stage.device('ben')).open('team');
-  await anns.mutate.add([ACME]).until('committed');
+  await anns.mutate.add([ACME]).until('decided');
   const onServer = () => bens.read((tx) => tx.customer.all());
   await onServer();
 
@@ -89,12 +89,12 @@ async function office() {
     await synced(anns);
   }
   async function restored(team = anns) {
-    await restoreOverwritten(team, only(team)).until('committed');
+    await restoreOverwritten(team, only(team)).until('decided');
     expect(team.conflicts).toEqual([]);
     return onServer();
   }
   const flood = async () => {
-    for (let n = 0; n < 8; n++) await bens.mutate.noise(n).until('committed');
+    for (let n = 0; n < 8; n++) await bens.mutate.noise(n).until('decided');
   };
   return { stage, link, open, ann, anns, bens, apart, restored, onServer, flood };
 }
@@ -104,7 +104,7 @@ describe("an offline undo that erases a teammate's edit", () => {
     const { ann, anns, bens, apart, restored, open } = await office();
     await apart(() => anns.mutate.remove('a').undo(), () => bens.mutate.edit(NOTE));
     expect(only(anns)).toMatchObject({ name: 'remove', args: 'a', obstacles: [{ user: 'ben', name: 'edit' }] });
-    await ann.close();
+    await ann.close({ discard: true });
     const again = await (await open()).open('team');
     expect(only(again).overwritten).toMatchObject([{ table: 'customer', row: { ...ACME, ...NOTE } }]);
     expect(await restored(again)).toEqual([{ ...ACME, ...NOTE }]);
@@ -151,7 +151,7 @@ describe("an offline undo that erases a teammate's edit", () => {
     await apart(() => anns.mutate.remove('a').undo(), () => [bens.mutate.edit(NOTE), bens.mutate.set('lock')]);
     expect(anns.conflicts.map(({ name }) => name)).toEqual(['remove', 'add']);
     anns.conflicts[1]?.dismiss();
-    await bens.mutate.unset('lock').until('committed');
+    await bens.mutate.unset('lock').until('decided');
     expect(await restored()).toEqual([{ ...ACME, ...NOTE }]);
   });
 
@@ -199,14 +199,14 @@ describe("an offline undo that erases a teammate's edit", () => {
     if (when === 'before') await removed.undo().until('saved');
     await removed.until('saved');
     held = [];
-    await bens.mutate.edit(NOTE).until('committed');
+    await bens.mutate.edit(NOTE).until('decided');
     leader.goOnline();
     await synced(first);
     expect(removed.stage).toBe('saved');
     const undone = removed.undo();
     for (const task of held.splice(0)) task();
     held = undefined;
-    await undone.until('committed');
+    await undone.until('decided');
     await expect.poll(() => second.conflicts, PATIENT).toHaveLength(1);
     expect(await restored(second)).toEqual([{ ...ACME, ...NOTE }]);
   });
@@ -216,7 +216,7 @@ describe("an offline undo that erases a teammate's edit", () => {
     ann.goOffline();
     const removed = anns.mutate.remove('a');
     removed.undo();
-    await bens.mutate.edit(NOTE).until('committed');
+    await bens.mutate.edit(NOTE).until('decided');
     await flood();
     ann.goOnline();
     await synced(anns);
@@ -227,7 +227,7 @@ describe("an offline undo that erases a teammate's edit", () => {
   test("is reported without its values if a snapshot has skipped the update's own commit", async () => {
     const { link, ann, anns, bens, flood, onServer } = await office();
     link.holdsAnswers = true;
-    await bens.mutate.edit(NOTE).until('committed');
+    await bens.mutate.edit(NOTE).until('decided');
     anns.mutate.add([{ id: 'b', name: 'Needs no rows' }]).undo();
     anns.mutate.remove('a').undo();
     await expect.poll(onServer, PATIENT).toEqual([ACME]);

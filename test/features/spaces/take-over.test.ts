@@ -20,7 +20,7 @@ test('a tab that takes over reports no failure of a pending update that uses ano
     const replica = await openReplica({
       app, storage, dev: false, sync: [tabs({ driver: browser.tab((task) => void setTimeout(task)) })], onReport: ({ code }) => reports.push(code),
     });
-    onTestFinished(() => replica.close());
+    onTestFinished(() => replica.close({ discard: true }));
     return { replica, home: await replica.open('home') };
   }
   const first = await openTab();
@@ -28,7 +28,7 @@ test('a tab that takes over reports no failure of a pending update that uses ano
   await first.home.mutate.send().until('saved');
   await expect.poll(() => second.home.pending(), PATIENT).toHaveLength(1);
 
-  await first.replica.close();
+  await first.replica.close({ discard: true });
   await second.home.mutate.send().until('saved');
   expect(second.home.pending().map(({ outcome }) => outcome.kind)).toEqual(['applied', 'applied']);
   expect(reports).toEqual([]);

@@ -34,7 +34,7 @@ const setClock = (aheadMs: number) => vi.spyOn(Date, 'now').mockImplementation((
 
 async function stop() {
   if (node === undefined) return;
-  await replica.close();
+  await replica.close({ discard: true });
   await node.close();
   node = undefined;
 }
@@ -53,7 +53,7 @@ async function start({ aheadMs = 0, resetTime = false } = {}) {
 /** Gives Bob a coin. Returns the timestamp of that. */
 async function give() {
   const receipt = (await replica.open('home/ann')).mutate.give({ to: 'home/bob', amount: 1 });
-  await receipt.until('committed');
+  await receipt.until('decided');
   return receipt.timestamp ?? NaN;
 }
 
@@ -66,7 +66,7 @@ describe('a timestamp', () => {
     const home = await replica.open('home/ann');
     const receipts = [1, 2, 3, 4, 5].map(() => home.mutate.give({ to: 'home/bob', amount: 1 }));
     expect(receipts[0]?.timestamp).toBeUndefined();
-    await Promise.all(receipts.map((receipt) => receipt.until('committed')));
+    await Promise.all(receipts.map((receipt) => receipt.until('decided')));
     const timestamps = receipts.map(({ timestamp }) => timestamp ?? NaN);
     await start();
     const coins = await Promise.all(timestamps.map(coinsAt));

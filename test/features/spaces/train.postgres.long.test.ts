@@ -32,7 +32,7 @@ describe.concurrent('on a train', { timeout: 1_000_000 }, () => {
     const bob = await stage.device('bob', { dev: false });
     const [quiet, busy] = [await bob.open('quiet'), await bob.open('busy')];
     for (let at = 0; at < ROWS; at += 2_000) {
-      for (const space of [quiet, busy]) await space.mutate.put(ISSUES.slice(at, at + 2_000)).until('committed');
+      for (const space of [quiet, busy]) await space.mutate.put(ISSUES.slice(at, at + 2_000)).until('decided');
     }
     let edits = 0;
     const edit = () => busy.mutate.put(ISSUES.slice(edits, ++edits).map(({ id }) => ({ id, text: 'edited' })));
@@ -54,7 +54,7 @@ describe.concurrent('on a train', { timeout: 1_000_000 }, () => {
     expect(ratio).toBeLessThanOrEqual(1.5);
 
     clearInterval(teammate);
-    await edit().until('committed');
+    await edit().until('decided');
     expect(await busyLoad.space.read((tx) => tx.issue.all(), { timeoutMs: WAIT.timeout })).toEqual(busy.query((tx) => tx.issue.all()));
   });
 
@@ -66,7 +66,7 @@ describe.concurrent('on a train', { timeout: 1_000_000 }, () => {
     };
     const [anns, bobs] = [await open('ann'), await open('bob')];
     const photo = await files(anns).add(new Blob([new Uint8Array(PHOTO)]));
-    await anns.mutate.put([{ id: 'report', text: REPORT }, { id: 'photo', text: photo }]).until('committed');
+    await anns.mutate.put([{ id: 'report', text: REPORT }, { id: 'photo', text: photo }]).until('decided');
     await expect.poll(() => bobs.query((tx) => tx.issue.get('report')?.text) === REPORT, WAIT).toBe(true);
     const blob = await files(bobs).blob(photo, { timeoutMs: WAIT.timeout });
     expect(PHOTO.equals(new Uint8Array(await blob.arrayBuffer()))).toBe(true);

@@ -55,7 +55,7 @@ async function office() {
   const link = await stage.link();
   const ann = await stage.device('ann', { link, dev: false });
   const [sheet, bens] = [await ann.open('sheet'), await (await stage.device('ben')).open('sheet')];
-  await sheet.mutate.count(0).until('committed');
+  await sheet.mutate.count(0).until('decided');
 
   /** Ann's first updates are committed, but the server has dropped them before she hears of it. */
   async function acrossSnapshot(write: () => readonly Receipt[], meanwhile?: () => Promise<unknown>): Promise<void> {
@@ -68,10 +68,10 @@ async function office() {
     await expect.poll(() => bens.summary().csn, PATIENT).toBeGreaterThan(csn);
     ann.goOffline();
     link.cut();
-    for (let n = 0; n < 8; n++) await bens.mutate.noise(n).until('committed');
+    for (let n = 0; n < 8; n++) await bens.mutate.noise(n).until('decided');
     link.holdsAnswers = false;
     ann.goOnline();
-    await first?.until('committed');
+    await first?.until('decided');
     expect(first?.timestamp, 'the commit was skipped').toBeUndefined();
   }
   const onServer = () => bens.read((tx) => JSON.stringify(tx.cell.all()), { timeoutMs: PATIENT.timeout });
@@ -90,7 +90,7 @@ test.for(seeds(Math.max(3, runs(12))).map((seed, run) => ({ seed, run })))(
     const { ann, sheet, acrossSnapshot, onServer } = await office();
     const large = times(hasHugeInverse ? 3 : 0, (at) => `large ${at}`);
     for (const id of large) sheet.mutate.write([{ id, value: 0, text: 'x'.repeat(400_000) }]);
-    await sheet.mutate.write(times(500, (at) => ({ id: `${at}`, value: -1 }))).until('committed');
+    await sheet.mutate.write(times(500, (at) => ({ id: `${at}`, value: -1 }))).until('decided');
     const history = undoStack(sheet);
     const ways: string[] = [];
 
@@ -127,7 +127,7 @@ test.for(seeds(Math.max(3, runs(12))).map((seed, run) => ({ seed, run })))(
 test('rows that an undo has restored offline stay on the screen during a sync with a snapshot', async () => {
   const { ann, sheet, bens, onServer } = await office();
   const cells = times(2_500, (at) => ({ id: `${at}`, value: at }));
-  await sheet.mutate.write(cells).until('committed');
+  await sheet.mutate.write(cells).until('decided');
   const [history, before] = [undoStack(sheet), cellsOf(sheet)];
   ann.goOffline();
   const deletions = history.group('Delete', () => cells.map(({ id }) => sheet.mutate.write([id])));
@@ -135,9 +135,9 @@ test('rows that an undo has restored offline stay on the screen during a sync wi
   const shown = new Set<number>();
   sheet.subscribe(() => shown.add(sheet.query((tx) => tx.cell.scan().count())));
   ann.goOnline();
-  await deletions[0]?.until('committed');
+  await deletions[0]?.until('decided');
   ann.goOffline();
-  for (let n = 0; n < 8; n++) await bens.mutate.noise(n).until('committed');
+  for (let n = 0; n < 8; n++) await bens.mutate.noise(n).until('decided');
   ann.goOnline();
   await synced(sheet);
   expect([[...shown], await onServer() === before]).toEqual([[2_501], true]);
@@ -155,7 +155,7 @@ test('a step is refused if a skipped commit had another outcome than the user sa
   history.subscribe(() => offered.push(history.canUndo));
   await acrossSnapshot(
     () => history.group('Claim', () => [sheet.mutate.claim('seat'), sheet.mutate.count(1)]),
-    () => bens.mutate.claim('seat').until('committed'),
+    () => bens.mutate.claim('seat').until('decided'),
   );
   await synced(sheet);
   expect(offered).toEqual([true, true, false]);
@@ -169,11 +169,11 @@ test('a step is refused after a part of its history was erased', async () => {
   let isOffered = false;
   history.subscribe(() => (isOffered = history.canUndo));
   history.begin('Drag');
-  await sheet.mutate.count(1).until('committed');
+  await sheet.mutate.count(1).until('decided');
   expect(isOffered).toBe(true);
   await stage.forgetHistory('sheet');
   await expect.poll(() => isOffered, PATIENT).toBe(false);
-  await sheet.mutate.count(1).until('committed');
+  await sheet.mutate.count(1).until('decided');
   expect(() => history.undo()).toThrow(expect.objectContaining({ code: 'undo-unknown' }));
   expect(sheet.pending()).toEqual([]);
 });

@@ -34,7 +34,7 @@ test.each(['leaveWorkspace', 'deleteWorkspace', 'stepDown'] as const)('%s waits 
   const members = await bob.members(workspace);
   await handOver(bob);
   await (name === 'stepDown' ? members.mutate.stepDown({ role: 'viewer' }) : bob.home.mutate[name]({ workspace })).until('saved');
-  await bob.replica.close();
+  await bob.replica.close({ discard: true });
 
   const again = await site.person('bob', device);
   const calledIn = name === 'stepDown' ? await again.members(workspace) : again.home;
@@ -58,7 +58,7 @@ test('leaving waits until the file of a moved row has followed it', async () => 
   const to = workspaceSpace(workspace, 'archive');
   const notes = await bob.replica.open(space);
   const file = await files(notes).add(new Blob(['Plan']));
-  await Promise.all([notes.mutate.write({ id: 'plan', file }).until('committed'), files(notes).stored(file)]);
+  await Promise.all([notes.mutate.write({ id: 'plan', file }).until('decided'), files(notes).stored(file)]);
   notes.mutate.move({ id: 'plan', to });
   expect(await endOf(bob.home.mutate.leaveWorkspace({ workspace }))).toBe('applied');
   const archive = files(await ann.replica.open(to));

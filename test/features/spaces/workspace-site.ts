@@ -29,7 +29,7 @@ export const UNHURRIED = { timeoutMs: PATIENT.timeout };
 
 /** Waits for the commit. Returns the code of a rejection, or the kind of another outcome. */
 export async function endOf(receipt: Receipt): Promise<string> {
-  const outcome = await receipt.until('committed');
+  const outcome = await receipt.until('decided');
   return outcome.kind === 'rejected' ? outcome.code : outcome.kind;
 }
 
@@ -82,7 +82,7 @@ export async function startSite(serve: Serve = (folder) => serveHere({ data: joi
     const onReport = ({ message }: Error) => user === 'backend' && reports.push(message);
     const shared = browser ? [tabs({ driver: browser.tab((task) => void setTimeout(task)) })] : [];
     const replica = await openReplica({ app, user, storage, sync: [server(url, { token }), ...shared], onReport });
-    endings.push(() => replica.close());
+    endings.push(() => replica.close({ discard: true }));
     return replica;
   }
   const backend = await open('backend', { '*': 'all' });

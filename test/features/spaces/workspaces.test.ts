@@ -9,7 +9,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 const roles = { viewer: 'r', admin: 'manage', member: 'rw' } as const;
 const FORBIDDEN = { kind: 'rejected', code: 'forbidden' };
 const APPLIED = { kind: 'applied' };
-const outcomeOf = (receipt: Receipt) => receipt.until('committed');
+const outcomeOf = (receipt: Receipt) => receipt.until('decided');
 const DAY_MS = 86_400_000;
 
 /** A mutation reads the clock when it is called, so only the device sees the wrong time. */

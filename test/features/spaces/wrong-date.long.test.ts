@@ -31,7 +31,7 @@ afterEach(async () => {
 });
 
 async function stop() {
-  await replica?.close();
+  await replica?.close({ discard: true });
   await Promise.all(nodes.splice(0).map((node) => node.close()));
 }
 
@@ -58,7 +58,7 @@ async function start({ aheadMs = 0, resetTime = false } = {}) {
     /** Gives Bob a coin. Returns the timestamp of that. */
     async give() {
       const receipt = (await opened.open('home/ann')).mutate.give({ to: 'home/bob', amount: 1 });
-      await receipt.until('committed');
+      await receipt.until('decided');
       return receipt.timestamp ?? NaN;
     },
     givenAt: (at: number | 'now') => opened.read(HOMES, (tx) =>

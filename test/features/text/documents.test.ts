@@ -351,10 +351,10 @@ it('`allow` reads a lock in another space', async () => {
   for (const isLocked of [false, true]) {
     await server.settle();
     bob.goOffline();
-    await tree.mutate.put({ id: 'home', isLocked }).until('committed');
+    await tree.mutate.put({ id: 'home', isLocked }).until('decided');
     text.splice(0, 0, 'Words');
     bob.goOnline();
-    expect(await text.flush()?.until('committed')).toMatchObject(isLocked ? { code: 'locked' } : { kind: 'applied' });
+    expect(await text.flush()?.until('decided')).toMatchObject(isLocked ? { code: 'locked' } : { kind: 'applied' });
   }
   await expect.poll(() => text.toString()).toBe('Words');
 });

@@ -201,7 +201,7 @@ it('a logout empties and locks the editors, and deletes nothing for the others',
   bob.text.select({ anchor: 0, head: 0 });
   await settle(ann, bob);
   const shown = () => [element.value, view.state.doc.toString(), element.readOnly, view.state.readOnly];
-  await ann.replica.close();
+  await ann.replica.close({ discard: true });
   expect(shown().slice(0, 2)).toEqual(['secret', 'secret']);
   await destroyStorage(storage);
   expect(shown()).toEqual(['', '', true, true]);

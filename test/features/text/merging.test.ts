@@ -360,7 +360,7 @@ describe('whatever blocks and marks a writer stores,', () => {
     const schema = random.pick(SCHEMAS);
     const reports: unknown[] = [];
     const replica = await openReplica({ app: notes, storage: memory(), onReport: (error) => reports.push(error) });
-    onTestFinished(() => replica.close());
+    onTestFinished(() => replica.close({ discard: true }));
     const space = await replica.open('team');
     const text = openText(space, 'write', 'n');
     const view = new EditorView(document.createElement('div'), { state: EditorState.create({ schema, plugins: [proseMirrorText(text)] }) });
@@ -393,7 +393,7 @@ describe('whatever blocks and marks a writer stores,', () => {
 it.each(seeds(runs(100)))('whatever a writer claims to have seen, the text stays readable (seed %i)', async (seed) => {
   const random = new Random(seed);
   const replica = await openReplica({ app: notes, storage: memory() });
-  onTestFinished(() => replica.close());
+  onTestFinished(() => replica.close({ discard: true }));
   const space = await replica.open('team');
   const text = openText(space, 'write', 'n');
   const marker = () => {

@@ -270,7 +270,7 @@ describe('an open text', () => {
     expect(() => ann.text.splice(0, 0, 'x')).toThrow(failing('live-closed'));
     const again = openText(await ann.replica.open(ann.space.id), 'write', 'n');
     again.splice(6, 0, '?');
-    await ann.replica.close();
+    await ann.replica.close({ discard: true });
     expect((await person('ann', { storage })).text.toString()).toBe('Hello!?');
   });
 
@@ -403,7 +403,7 @@ describe('an open text', () => {
     await expect.poll(() => second.text.toString()).toBe('left');
     type(second, 4, ' right');
     first.text.splice(0, 0, 'last ');
-    await first.replica.close();
+    await first.replica.close({ discard: true });
     await expect.poll(() => second.text.toString()).toBe('last left right');
     await settle(second);
     expect(storedOf(await person('bob'))).toBe('last left right');

@@ -312,7 +312,7 @@ it('a logout empties and locks a rich text editor', async () => {
   const storage = memory();
   const ann = await writer(await newTeam({ cursors: true })('ann', { storage }));
   ann.change((tr) => tr.insertText('secret'));
-  await ann.replica.close();
+  await ann.replica.close({ discard: true });
   expect(ann.view.dom.textContent).toBe('secret');
   await destroyStorage(storage);
   ann.run(undo);

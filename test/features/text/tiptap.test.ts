@@ -17,7 +17,7 @@ import { notes } from './notes-app.js';
 async function page(html: string, anns: Extensions = EXTENSIONS, bobs = anns) {
   const reports: Error[] = [];
   const replica = await openReplica({ app: notes, storage: memory(), onReport: (error) => reports.push(error) });
-  onTestFinished(() => replica.close());
+  onTestFinished(() => replica.close({ discard: true }));
   const space = await replica.open('wiki');
   const person = (extensions: Extensions) => {
     const text = openText(space, 'write', 'n');

@@ -44,7 +44,7 @@ export function useServer() {
         app: notes, user, storage, dev: true, onReport: (error) => reports.push(error),
         sync: [server(url, { token: user }), ...sync],
       });
-      onTestFinished(() => replica.close());
+      onTestFinished(() => replica.close({ discard: true }));
       const space = await replica.open(name);
       await space.read(() => undefined, { timeoutMs: 60_000 });
       return { replica, space, text: openText(space, 'write', 'n', rest), reports };
@@ -68,7 +68,7 @@ export async function settle(...people: readonly Person[]): Promise<void> {
   for (const { replica, space, text } of people) {
     text.flush();
     replica.goOnline();
-    await space.pending().findLast(({ own }) => own)?.receipt?.until('committed');
+    await space.pending().findLast(({ own }) => own)?.receipt?.until('decided');
   }
   for (const { space, text } of people) {
     await space.read(() => undefined, { timeoutMs: 60_000 });

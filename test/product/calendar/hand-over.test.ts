@@ -71,7 +71,7 @@ describe('a meeting that is handed over', () => {
     expect(await toldTo(dan)).toEqual([`${dan.nameOf(ben.me)} has handed “meeting” over to you`]);
     expect(await toldTo(ben)).toEqual([]);
     dan.dismissAll();
-    await dan.own.pending().at(-1)?.receipt?.until('committed');
+    await dan.own.pending().at(-1)?.receipt?.until('decided');
     expect(await toldTo(dan)).toEqual([]);
   });
 

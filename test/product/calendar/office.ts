@@ -20,7 +20,7 @@ import { startProvider } from './provider.js';
 
 /** The code of the server's rejection, or else the kind of the outcome. */
 export async function verdictOn(receipt: Receipt): Promise<string> {
-  const outcome = await receipt.until('committed');
+  const outcome = await receipt.until('decided');
   return outcome.kind === 'rejected' ? outcome.code : outcome.kind;
 }
 
@@ -94,7 +94,7 @@ export async function startOffice({ issuer }: { readonly issuer?: string } = {})
   async function connect(token: string | (() => Promise<string>), user?: string, storage = memory()) {
     const sync = [server(`${origin.replace('http', 'ws')}/sync`, { token })];
     const replica = await openReplica({ app: calendar, storage, sync, ...(user && { user }) });
-    onTestFinished(() => replica.close());
+    onTestFinished(() => replica.close({ discard: true }));
     return replica;
   }
 

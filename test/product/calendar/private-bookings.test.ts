@@ -76,7 +76,7 @@ async function newOffice() {
 
   async function sync(): Promise<void> {
     record();
-    await ben.own.pending().at(-1)?.receipt?.until('committed');
+    await ben.own.pending().at(-1)?.receipt?.until('decided');
     await settle(ben, ann, cleo);
     await Promise.all([ann, ben, cleo].map(({ own }) => own.read(() => undefined)));
   }

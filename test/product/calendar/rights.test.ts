@@ -161,7 +161,7 @@ it('the token of the office program reads the team’s calendar, and can do noth
 
 async function newFeed(origin: string, owner: Session, room?: string): Promise<string> {
   owner.addFeed(room);
-  await owner.own.pending().at(-1)?.receipt?.until('committed');
+  await owner.own.pending().at(-1)?.receipt?.until('decided');
   const feed = owner.own.query((tx) => tx.feed.all().find((each) => each.room === room)) ?? expect.fail();
   const address = origin + feedPath(owner.me, feed.id);
   expect((await fetch(address)).headers.get('content-type')).toBe('text/calendar; charset=utf-8');

@@ -181,7 +181,7 @@ describe('a guest', () => {
   async function readAll(session: Session): Promise<void> {
     await session.own.read(() => undefined);
     session.dismissAll();
-    await session.own.pending().at(-1)?.receipt?.until('committed');
+    await session.own.pending().at(-1)?.receipt?.until('decided');
   }
 
   async function toldTo(session: Session): Promise<string[]> {

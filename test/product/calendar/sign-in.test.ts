@@ -221,7 +221,7 @@ describe('with Google as the provider', () => {
     await office.restart({ ALLOWED: '@example.com,zoe@example.com' });
     const zoe = await office.arrive('zoe');
     const id = 'a'.repeat(32);
-    await zoe.own.mutate.addFeed({ id }).until('committed');
+    await zoe.own.mutate.addFeed({ id }).until('decided');
     const answers = async () => [(await zoe.visitor.askForToken()).status, (await zoe.visitor.fetch(feedPath(zoe.me, id))).status];
     expect(await answers()).toEqual([200, 200]);
     await office.restart();

@@ -102,7 +102,7 @@ test('a backup reveals the rows that a refinement or a step rejects, and nothing
   const stage = await Stage.start(fillingApp());
   const team = await (await stage.device('ann')).open('team');
   team.mutate.fill({ from: 0, count: 9, text: 'fine' });
-  await team.mutate.fill({ from: 9, count: 1, text: '' }).until('committed');
+  await team.mutate.fill({ from: 9, count: 1, text: '' }).until('decided');
   const backup = await stage.backUp();
   const { root, file, edit, check } = checkedProject();
   expect(await check('--update', '--from', backup)).toEqual(ends(0, 'Tried 10 rows in 1 space'));
@@ -129,7 +129,7 @@ test('a new constraint is reported, and a backup shows the rows that break it in
   const stage = await Stage.start(fillingApp());
   const ann = await stage.device('ann');
   const fill = async (space: string, from: number, count: number, text: string) =>
-    (await ann.open(space)).mutate.fill({ from, count, text }).until('committed');
+    (await ann.open(space)).mutate.fill({ from, count, text }).until('decided');
   await fill('team', 0, 1, 'n1');
   await fill('team', 1, 1, 'n0');
   await fill('other', 1, 1, 'n1');
@@ -158,14 +158,14 @@ test('a new constraint is reported, and a backup shows the rows that break it in
 test('a step is tried only on the rows that still need it, including one for which it has failed', async () => {
   const stage = await Stage.start(fillingApp());
   const ann = await stage.device('ann');
-  for (const space of ['opened', 'dormant']) await (await ann.open(space)).mutate.fill({ from: 0, count: 5, text: '' }).until('committed');
-  await ann.close();
+  for (const space of ['opened', 'dormant']) await (await ann.open(space)).mutate.fill({ from: 0, count: 5, text: '' }).until('decided');
+  await ann.close({ discard: true });
   const app = fillingApp((note) => {
     if (note.id === 'n3') throw new Error('an odd row');
     return { ...note, due: 0 };
   });
   await stage.restart({ app });
-  await (await (await stage.device('ben', { app })).open('opened')).mutate.fill({ from: 0, count: 0, text: '' }).until('committed');
+  await (await (await stage.device('ben', { app })).open('opened')).mutate.fill({ from: 0, count: 0, text: '' }).until('decided');
   const { edit, check } = checkedProject();
   edit({ version: 2, fields: 'due: z.number()', table: 'migrate: { 2: (row) => ({ ...row, due: 0 }) }' });
   expect(await check('--update', '--from', await stage.backUp())).toEqual(ends(0, /Tried 10 rows.*convert 6 rows/));

@@ -17,10 +17,10 @@ test('a million rows are tried in a small heap, with a display of the progress',
     const device = await stage.device('ann');
     const { mutate } = await device.open(`team-${number}`);
     for (let from = 0; from < ROWS_PER_SPACE; from += ROWS_PER_CALL) {
-      await mutate.fill({ from, count: ROWS_PER_CALL, text: 'Water the plants. '.repeat(6) }).until('committed');
+      await mutate.fill({ from, count: ROWS_PER_CALL, text: 'Water the plants. '.repeat(6) }).until('decided');
     }
-    if (number === SPACES - 1) await mutate.fill({ from: ROWS_PER_SPACE - 1, count: 1, text: '' }).until('committed');
-    await device.close();
+    if (number === SPACES - 1) await mutate.fill({ from: ROWS_PER_SPACE - 1, count: 1, text: '' }).until('decided');
+    await device.close({ discard: true });
   }
   const backup = await stage.backUp();
   await stage.stop();

@@ -49,7 +49,7 @@ test('oxbow dev runs the backend of the manual, and does not wait for one that i
   const app = defineApp({ name: 'notes', version: 1, ...coordination });
   const sync = [server(/ws:\S+/u.exec(printed())?.[0] ?? '', { token: 'dev:ann' })];
   const ann = await openReplica({ app, storage: memory(), sync, onReport: () => undefined });
-  onTestFinished(() => ann.close());
+  onTestFinished(() => ann.close({ discard: true }));
   await ann.transact(['outbox'], { id: 'first' }, (tx) => enqueue(tx.in('outbox'), 'greet', 'Ann'));
   await expect.poll(printed).toContain('Hello, Ann');
 

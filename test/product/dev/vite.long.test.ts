@@ -24,9 +24,9 @@ async function client(url: string) {
   const replica = await openReplica({
     app, storage: memory(), sync: [server(url, { token: 'dev:ann' })], onReport: () => undefined,
   });
-  onTestFinished(() => replica.close());
+  onTestFinished(() => replica.close({ discard: true }));
   const space = await replica.open('home');
-  const run = (name: 'add' | 'pin', id: string) => space.mutate[name]({ id }).until('committed');
+  const run = (name: 'add' | 'pin', id: string) => space.mutate[name]({ id }).until('decided');
   const notes = () => space.query((tx) => tx.note.all());
   return { run, notes };
 }

@@ -57,7 +57,7 @@ test('the recipes write an audit line, and keep a secret from the server', async
     const replica = await openReplica({ app: clinic, storage: memory(), sync: [server(url, { token: 'dev:ann' })] });
     const team = await replica.open('team');
     const key = await crypto.subtle.generateKey({ name: 'AES-GCM', length: 256 }, false, ['encrypt', 'decrypt']);
-    for (const id of ['a', 'b']) await team.mutate.plan({ id, hour: 9, sealed: await seal(key, id, 'Heuschnupfen ü') }).until('committed');
+    for (const id of ['a', 'b']) await team.mutate.plan({ id, hour: 9, sealed: await seal(key, id, 'Heuschnupfen ü') }).until('decided');
     const [lines, { sealed }] = team.query((tx) => [tx.audit.all(), tx.visit.get('a')]);
     console.log(JSON.stringify([lines.map(({ visit, by }) => visit + by), atob(sealed).includes('Heu'),
       await unseal(key, 'a', sealed), await unseal(key, 'b', sealed).catch(({ name }) => name)]));

@@ -65,9 +65,9 @@ test.each([
   await lineOf('callback-failed');
   const { url = '' } = await lineOf('listening') ?? {};
   const replica = await openReplica({ app: ofDevice, storage: memory(), sync: [server(url, { token: 'dev:ann' })] });
-  onTestFinished(() => replica.close());
+  onTestFinished(() => replica.close({ discard: true }));
   const { mutate } = await replica.open('shop');
-  expect(await mutate.reset().until('committed')).toMatchObject({ code: 'forbidden' });
-  expect(await mutate.order().until('committed')).toMatchObject({ code: 'mutation-failed' });
+  expect(await mutate.reset().until('decided')).toMatchObject({ code: 'forbidden' });
+  expect(await mutate.order().until('decided')).toMatchObject({ code: 'mutation-failed' });
   expect((await lineOf('app-code-failed'))?.error?.stack).toMatch(/at priceOf .*src.prices\.ts:4:/);
 }, 180_000);

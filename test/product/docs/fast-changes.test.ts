@@ -26,7 +26,7 @@ async function spacesOf({ app }: typeof chat, users: readonly string[], limits =
 describe('a streamed answer', () => {
   async function asked() {
     const [ann, robot] = await spacesOf(chat, ['ann', 'robot'], { userUpdatesPerHourMax: 2 });
-    await ann.mutate.ask('a').until('committed');
+    await ann.mutate.ask('a').until('decided');
     const start = (first: string) => {
       const tokens = new PassThrough({ objectMode: true });
       tokens.write(first);
@@ -53,7 +53,7 @@ describe('a streamed answer', () => {
     const { ann, robot, start, shows } = await asked();
     const { tokens, done } = start('One');
     await shows('One');
-    await ann.mutate.stop('a').until('committed');
+    await ann.mutate.stop('a').until('decided');
     const endless = setInterval(() => tokens.write(' more'), 10);
     await done.finally(() => clearInterval(endless));
     await shows('One');
@@ -73,7 +73,7 @@ describe('a streamed answer', () => {
     stale.tokens.end('?');
     await expect(stale.done).rejects.toThrow('replaced');
     const lateStart = robot.mutate.append({ id: 'a', run: 'late', n: 0, text: '', isLast: false });
-    expect(await lateStart.until('committed')).toMatchObject({ code: 'replaced' });
+    expect(await lateStart.until('decided')).toMatchObject({ code: 'replaced' });
     last.tokens.end('!');
     await last.done;
     expect(await rows()).toMatchObject([{ text: 'Three!', isOpen: false }]);

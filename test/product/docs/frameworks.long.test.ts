@@ -29,7 +29,7 @@ describe.runIf(chromium)('in a browser', () => {
     onTestFinished(() => node.close());
     const { url } = await node.listen();
     const bob = await openReplica({ app, user: 'bob', storage: memory(), sync: [server(url, { token: 'dev:bob' })] });
-    onTestFinished(() => bob.close());
+    onTestFinished(() => bob.close({ discard: true }));
 
     // Angular's CLI would compile the templates in advance. Here its compiler runs in the page.
     const script = await bundled(recipe, folder, `
@@ -65,7 +65,7 @@ describe.runIf(chromium)('in a browser', () => {
     await expect.poll(listed).toEqual(['Cake: Take', 'Music: Take']);
 
     await page.evaluate('replica.goOffline()');
-    await bobs.mutate.take({ id: 'music' }).until('committed');
+    await bobs.mutate.take({ id: 'music' }).until('decided');
     await page.getByRole('button', { name: 'Take' }).last().click();
     await expect.poll(listed).toEqual(['Cake: Take', 'Music: ann']);
     expect(await notices()).toEqual([]);
@@ -162,7 +162,7 @@ test.each(['solid-js', 'solid-js-2'])('with %s, the binding follows a signal tha
   const { createLive, createMemo, createRoot, createSignal } =
     await loaded<Binding>('Solid', "export * from './live.ts'; export * from 'solid-js';", { alias });
   const replica = await openReplica({ app, storage: memory(), offline: true });
-  onTestFinished(() => replica.close());
+  onTestFinished(() => replica.close({ discard: true }));
   const team = await replica.open('team');
   const opened = vi.spyOn(team, 'live');
   const seen: unknown[] = [];

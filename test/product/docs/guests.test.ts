@@ -28,18 +28,18 @@ async function start() {
   await backend.transact([DOC], { id: 'create' }, (tx) => Object(tx.in(DOC)).owner.put({ user: 'ann' }));
   const ann = await stage.device('ann');
   const doc = Object(await ann.open(DOC));
-  await doc.mutate.write({ id: 'a', text: 'Draft' }).until('committed');
+  await doc.mutate.write({ id: 'a', text: 'Draft' }).until('decided');
   return { guide, stage, ann, doc };
 }
 
 async function openClient({ app, url }: Stage<AppDefinition>, user: string, token = (name: string) => name) {
   const sync = () => [server(url, { token: () => token(user) })];
   const replica = await defineClient({ app, name: user, sync, storage: () => memory(), onReport() {} }).open(user);
-  onTestFinished(() => replica.close());
+  onTestFinished(() => replica.close({ discard: true }));
   return replica;
 }
 
-const outcomeOf = (receipt: Receipt) => receipt.until('committed');
+const outcomeOf = (receipt: Receipt) => receipt.until('decided');
 
 test('a public page shows what was published last, but neither the document nor its history', async () => {
   const { stage, doc } = await start();

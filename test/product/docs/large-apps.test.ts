@@ -30,7 +30,7 @@ test('forAdmins lets an admin remove a booking, but not a member', async () => {
   for (const device of [bob, ann]) {
     await device.open(workspaceSpace(id));
     const { mutate } = await device.open(workspaceSpace(id, 'bookings'));
-    outcomes.push(await Reflect.get(mutate, 'removeBooking')({ id: 'a' }).until('committed'));
+    outcomes.push(await Reflect.get(mutate, 'removeBooking')({ id: 'a' }).until('decided'));
   }
   expect(outcomes).toMatchObject([{ kind: 'rejected', code: 'admins-only' }, { kind: 'applied' }]);
 });

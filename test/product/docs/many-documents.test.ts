@@ -83,7 +83,7 @@ const STORY = `
     while (health.stalled?.code !== 'forbidden' && !health.loaded) await sleep(20);
     return !health.loaded;
   }));
-  await eve.close();
+  await eve.close({ discard: true });
 
   const download = downloadSection(bob, bobsIndex);
   await download.whenCurrent();
@@ -113,7 +113,7 @@ const STORY = `
   seen.afterDeletion = [(await found(ann, [TEAM], 'refunded')).titles, sidebar.get().some(({ id }) => id === fares)];
 
   // Ann's device checks its stored spaces now and then, and could report the erasure before Bob's.
-  await ann.close();
+  await ann.close({ discard: true });
   const stop = new AbortController();
   const working = backend({ url: server.url, token: server.backendToken, signal: stop.signal });
   const outbox = await (await server.backend()).open('outbox');

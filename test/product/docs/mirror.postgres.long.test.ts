@@ -73,7 +73,7 @@ async function serve({ onTestFinished }: TestContext, cwd: string, rights: objec
   const { default: app } = await import(pathToFileURL(join(cwd, 'app.js')).href) as { default: App<AnyTables, object> };
   const sync = [server(nodes.url(0), { token: await tokenFor('reader', { '*': 'r' }) })];
   const replica = await openReplica({ app, storage: memory(), sync });
-  onTestFinished(() => replica.close());
+  onTestFinished(() => replica.close({ discard: true }));
   const rows = async (space: string, table: string) =>
     (await replica.open(space)).read((tx) => tx[table]?.all(), { timeoutMs: 60_000 });
   return { url: nodes.url(0), rows, backend, startBackend, app };
@@ -144,7 +144,7 @@ test.concurrent('a release of the shop’s feed keeps the team’s values, and c
   const shop = await serve(context, cwd, { '*': 'all' }, { DATABASE_URL: url });
   const sync = [server(shop.url, { token: await tokenFor('writer', { '*': 'all' }) })];
   const writer = await openReplica({ app: shop.app, storage: memory(), sync });
-  onTestFinished(() => writer.close());
+  onTestFinished(() => writer.close({ discard: true }));
   const put = (id: string, state: string) =>
     writer.transact(['shop/1'], { id: id + state }, (tx) =>
       tx.in('shop/1')['request']?.put({ id, product: 7, cents: 950, state }));

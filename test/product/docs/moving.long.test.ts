@@ -222,7 +222,7 @@ test.runIf(chromium !== undefined)('notes with the same Dexie keys on two device
 
   await tabs[2]?.evaluate(() => {
     const note = space.query((tx) => tx.note.all().find(({ text }) => text === 'laptop 0'));
-    return space.mutate.remove(note?.id).until('committed');
+    return space.mutate.remove(note?.id).until('decided');
   });
   await oldTab.evaluate(() => db.notes.add({ text: 'written late' }));
   await Promise.all(tabs.map((page) => page.evaluate(() => carry())));

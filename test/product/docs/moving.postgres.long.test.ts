@@ -19,10 +19,10 @@ const TITLE = 'A "slow" start\\\n\tin Zürich 😀';
 
 async function deviceOf(app: Parameters<typeof openReplica>[0]['app'], url: string, user: string) {
   const replica = await openReplica({ app, user, storage: memory(), sync: [server(url, { token: user })] });
-  onTestFinished(() => replica.close());
+  onTestFinished(() => replica.close({ discard: true }));
   const rowsIn = async (space: string, name: string) =>
     (await replica.open(space)).read((tx): unknown[] => Reflect.get(tx, name).all(), WAIT);
-  return { rowsIn, close: () => replica.close() };
+  return { rowsIn, close: () => replica.close({ discard: true }) };
 }
 
 test('the teams of an old database become workspaces with their issues', async () => {

@@ -13,7 +13,7 @@ describe('the guide for Node programs has', () => {
     const { stage, run, titlesOnServer } = await followGuide();
     expect(await run('seed.js')).toEqual(QUIET);
     expect(await titlesOnServer()).toEqual(['Buy milk', 'Water the plants']);
-    expect(await run('seed.js')).toMatchObject({ code: 1, stderr: expect.stringContaining('milk was not added: key-in-use') });
+    expect(await run('seed.js')).toMatchObject({ code: 1, stderr: expect.stringContaining("'add' was rejected: key-in-use") });
     await stage.stop();
     expect(await run('seed.js')).toMatchObject({ code: 1, stderr: expect.stringMatching(/2 updates.*ECONNREFUSED/) });
   });

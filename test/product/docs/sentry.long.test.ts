@@ -36,9 +36,9 @@ const node = createServer({ app, data: 'data', port: 0, auth: { devAuth: true },
 const { url } = await node.listen();
 const replica = await openReplica({ app, storage: memory(), onReport, sync: [server(url, { token: 'dev:ann' })] });
 const { mutate } = await replica.open('shop');
-await Promise.all(['a', 'b', 'c'].map((id) => mutate.order({ id, card: process.env.CARD }).until('committed')));
+await Promise.all(['a', 'b', 'c'].map((id) => mutate.order({ id, card: process.env.CARD }).until('decided')));
 await Sentry.flush(60_000);
-await replica.close();
+await replica.close({ discard: true });
 await node.close();
 console.log(JSON.stringify(events));`;
 

@@ -52,7 +52,7 @@ test('a token made as docs/build/sign-in.md says gives the rights that it names'
     become.push(await fateOf(space, space.mutate.put({ id: 'x', text: 'y' })));
   }
   expect(replica.user).toBe('ann');
-  await replica.close();
+  await replica.close({ discard: true });
   expect(await server.end('SIGTERM')).toBe(0);
   expect(become).toEqual(['applied', 'forbidden']);
 });
@@ -69,7 +69,7 @@ test('a server inside a program asks its authorize function for the rights of ea
     // reason: the app on the page has a mutation `add`. The types here are those of another app.
     const { add } = space.mutate as unknown as { add(args: unknown): Receipt };
     become.push(await fateOf(space, add({ id: 'emma', title: 'Emma' })));
-    await replica.close();
+    await replica.close({ discard: true });
   }
   await server.close();
   expect(become).toEqual(['applied', 'forbidden', 'token-invalid']);
@@ -90,9 +90,9 @@ test('the secret rules of docs/build/rights.md let only a manager add jobs', asy
     const space = await replica.open('branch');
     // reason: the app on the page has a mutation `add`.
     const { add } = space.mutate as unknown as { add(args: unknown): Receipt };
-    const outcome = await add({ id: role, title: 'Emma' }).until('committed');
+    const outcome = await add({ id: role, title: 'Emma' }).until('decided');
     become.push(outcome.kind === 'rejected' ? outcome.code : outcome.kind);
-    await replica.close();
+    await replica.close({ discard: true });
   }
   await node.close();
   expect(become).toEqual(['applied', 'managers-only']);
@@ -116,5 +116,5 @@ async function fateOf(space: Space<typeof testApp>, receipt: Receipt): Promise<s
     space.health.subscribe(look);
     look();
   });
-  return Promise.race([receipt.until('committed').then(({ kind }) => kind, String), heldUp]);
+  return Promise.race([receipt.until('decided').then(({ kind }) => kind, String), heldUp]);
 }

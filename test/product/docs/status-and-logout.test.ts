@@ -46,7 +46,7 @@ async function annsPage() {
   const client = newTab();
   const replica = await client.open('ann');
   const team = await replica.open('team-42');
-  await team.mutate.add('milk').until('committed');
+  await team.mutate.add('milk').until('decided');
   const confirm = vi.fn(() => false);
   vi.stubGlobal('confirm', confirm);
   const session = await imported('session.js');

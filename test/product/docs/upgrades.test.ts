@@ -76,7 +76,7 @@ async function goesToTheServer(
     expect(reports).toEqual(['app-outdated']);
     expect(home.conflicts).toEqual([]);
   } finally {
-    await replica.close();
+    await replica.close({ discard: true });
     await server.close();
   }
 }

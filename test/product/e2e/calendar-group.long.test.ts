@@ -256,7 +256,7 @@ describe.runIf(chromium !== undefined)('a calendar without a server', () => {
       'packages/server/bin/oxbow.js', 'space', 'import', file, '--url', `http://127.0.0.1:${port}`, ...admin,
     ]);
     const auditor = await openReplica({ app: calendar, storage: memory(), sync: [serverAt(server.url, { token: 'dev:auditor' })] });
-    onTestFinished(() => auditor.close());
+    onTestFinished(() => auditor.close({ discard: true }));
     const team = await auditor.open(new URL(address).searchParams.get('space') ?? '');
     const booked = (): Promise<string[]> => team.read((tx) =>
       tx.booking.index('byStart').all().map(({ title, by }) => `${title} by ${by}`), { timeoutMs: PATIENCE.timeout });

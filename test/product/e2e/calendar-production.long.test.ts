@@ -152,8 +152,8 @@ describe.runIf(chromium !== undefined)('an office with real sign-in', () => {
     const replica = await openReplica({ app: calendar, storage: memory(), sync: [serverAt(`${origin.replace('http', 'ws')}/sync`, { token })] });
     const team = await replica.open('team-42');
     const people = await team.read((tx) => tx.booking.get(id)?.people ?? []);
-    expect(await team.mutate.cancel({ id, people }).until('committed')).toMatchObject({ kind: 'rejected', code: 'not-organiser' });
-    await replica.close();
+    expect(await team.mutate.cancel({ id, people }).until('decided')).toMatchObject({ kind: 'rejected', code: 'not-organiser' });
+    await replica.close({ discard: true });
     await ann.seesBooking('Review', 'committed');
   });
 
@@ -267,8 +267,8 @@ describe.runIf(chromium !== undefined)('an office with real sign-in', () => {
     const replica = await openReplica({ app: calendar, storage: memory(), sync: [serverAt(`${origin.replace('http', 'ws')}/sync`, { token })] });
     const team = await replica.open('team-42');
     for (let n = 0; n < 26; n++)
-      await team.mutate.addRoom({ id: `${n}`, name: `Studio ${n}`, colour: '#2f74b5', capacity: 2 }).until('committed');
-    await replica.close();
+      await team.mutate.addRoom({ id: `${n}`, name: `Studio ${n}`, colour: '#2f74b5', capacity: 2 }).until('decided');
+    await replica.close({ discard: true });
 
     await ann.page.getByRole('button', { name: 'Show all 30 rooms' }).waitFor();
     const heading = await ann.page.getByRole('heading', { name: 'My meetings' }).boundingBox();

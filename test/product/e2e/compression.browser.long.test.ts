@@ -21,8 +21,8 @@ async function serverWithNotes(data: string): Promise<string> {
   const { url } = await node.listen();
   const writer = await openReplica({ app: notes, storage: memory(), sync: [server(url, { token: 'dev:ann' })] });
   const space = await writer.open('team');
-  await Promise.all(Array.from({ length: NOTES }, (_, at) => space.mutate.write({ id: `n${at}`, text: TEXT }).until('committed')));
-  await writer.close();
+  await Promise.all(Array.from({ length: NOTES }, (_, at) => space.mutate.write({ id: `n${at}`, text: TEXT }).until('decided')));
+  await writer.close({ discard: true });
   return url;
 }
 

@@ -27,7 +27,7 @@ globalThis.WebSocket = class extends WebSocket {
 const sync = [server(new URLSearchParams(location.search).get('server') ?? '', { token: 'dev:bob' })];
 const replica = await openReplica({ app: notes, storage: indexedDb('compression'), sync });
 const space = await replica.open('team');
-await space.mutate.write({ id: 'last', text: 'from the page' }).until('committed');
+await space.mutate.write({ id: 'last', text: 'from the page' }).until('decided');
 const texts = space.query((tx) => tx.note.all().map(({ text }) => text));
 const firstLoad = { binaryFrames, texts: [...new Set(texts)].sort(), count: texts.length };
 
@@ -35,14 +35,14 @@ const openTab = async () =>
   (await openReplica({ app: notes, storage: indexedDb('busy'), sync: [...sync, tabs()] })).open('busy');
 const busy = await replica.open('busy');
 const written = ['first'];
-await busy.mutate.write({ id: '1000', text: 'first' }).until('committed');
+await busy.mutate.write({ id: '1000', text: 'first' }).until('decided');
 await (await openTab()).read(() => undefined, { timeoutMs: 30_000 });
 const follower = await openTab();
 // The pasts fill up, and are then cut within characters of several units and at byte order marks.
 while (againstPast < 80 && written.length < 500) {
   const text = `${written.length}${'😀\ufeffж'.repeat(20 + written.length % 7)}`;
   written.push(text);
-  await busy.mutate.write({ id: `${1_000 + written.length}`, text }).until('committed');
+  await busy.mutate.write({ id: `${1_000 + written.length}`, text }).until('decided');
 }
 const seen = await follower.read((tx) => tx.note.all().map(({ text }) => text), { timeoutMs: 30_000 });
 const isSame = JSON.stringify(seen) === JSON.stringify(written);

@@ -18,7 +18,7 @@ const home = await replica.open('home');
 for (const name of app.definitions.keys()) {
   const button = Object.assign(document.createElement('button'), { textContent: name });
   button.onclick = async () => {
-    const { kind, code } = await home.mutate[name]({ id: name }).until('committed');
+    const { kind, code } = await home.mutate[name]({ id: name }).until('decided');
     document.querySelector('output').textContent = name + ' ' + (code ?? kind);
   };
   document.querySelector('main').append(button);

@@ -60,7 +60,7 @@ const page = {
     return Object.fromEntries(Object.entries(imported).map(([of, { length }]) => [of, length]));
   },
   reports: (): readonly string[] => reports,
-  close: (): Promise<void> => mustReplica().close(),
+  close: (): Promise<void> => mustReplica().close({ discard: true }),
 };
 
 function mustReplica(): Replica<App> {

@@ -32,7 +32,7 @@ for (const id of ['1', '2']) {
   });
   const notes = await replica.open('notes');
   const receipt = notes.mutate.add({ id, at: new Date(5), parts: [{ text: 'one' }, {}] });
-  await receipt.until('committed');
+  await receipt.until('decided');
   told.push(receipt.outcome);
   if (id === '2') told.push(notes.query((tx) => tx.note.all()));
   await replica.close();

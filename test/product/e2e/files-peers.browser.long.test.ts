@@ -41,11 +41,11 @@ it.runIf(chromium !== undefined)('a second tab gives a photo to the office, and 
     app, storage: memory(), sync: [server(url, { token: 'dev:office' }), near],
     onReport: () => undefined,
   });
-  onTestFinished(() => office.close());
+  onTestFinished(() => office.close({ discard: true }));
   const team = await office.open('team');
   const photos = files(team);
   photos.keep((tx) => tx.page.all().map(({ photo }) => photo));
-  await team.mutate.put({ id: 'first' }).until('committed');
+  await team.mutate.put({ id: 'first' }).until('decided');
 
   const script = await bundleForPage(new URL('files.page.ts', import.meta.url));
   const pages = await SceneServer.start(script);

@@ -38,7 +38,7 @@ beforeAll(async () => {
   const replica = await openReplica({ app, storage: memory(), sync: [server(url, { token: 'dev:eve' })] });
   const videos = files(await replica.open('team'));
   await videos.stored(video = await videos.add(videoBytes));
-  await replica.close();
+  await replica.close({ discard: true });
 });
 afterAll(async () => {
   await node.close();

@@ -50,7 +50,7 @@ const page = {
   },
   wouldWarn: (): boolean => !dispatchEvent(new Event('beforeunload', { cancelable: true })),
   async signOut(user: string): Promise<string[]> {
-    await must().replica.close();
+    await must().replica.close({ discard: true });
     await destroyStorage(indexedDb(user));
     return (await indexedDB.databases()).flatMap(({ name = '' }) => (name.includes(user) ? name : []));
   },

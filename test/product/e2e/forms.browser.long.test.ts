@@ -89,7 +89,7 @@ describe.runIf(chromium !== undefined)('the starter', () => {
     const home = await replica.open(homeSpace('ann'));
     const { id } = foundWorkspace(home, { name: 'Party', memberName: 'Ann' });
     const other = await replica.open(teamSpace(id));
-    await other.mutate.add({ id: 'hall', title: 'Hall' }).until('committed');
+    await other.mutate.add({ id: 'hall', title: 'Hall' }).until('decided');
     const page = await open(stage.url, `localStorage.setItem('oxbow-app-user', '${ANN}')`);
     await job(page, 'Hall').waitFor();
     const mustEndWith = (row: object) => expect.poll(() => other.read((tx) => tx.job.get('hall')), PATIENT).toMatchObject(row);
@@ -134,7 +134,7 @@ describe.runIf(chromium !== undefined)('the starter', () => {
     await click(page, 'Cake', 'Edit');
     await page.getByLabel('Helper').selectOption('ann');
     await press(page, 'Save');
-    await other.mutate.add({ id: 'cake', title: 'Cake' }).until('committed');
+    await other.mutate.add({ id: 'cake', title: 'Cake' }).until('decided');
     await setOffline(page, false);
     await mustShow(page, 'Ann · Online');
 
@@ -155,7 +155,7 @@ describe.runIf(chromium !== undefined)('the starter', () => {
     await title(page).fill('Second cake');
     await page.getByLabel('Helper').selectOption('ann');
     await press(page, 'Save');
-    await other.mutate.add({ id: 'cake', title: 'Cake' }).until('committed');
+    await other.mutate.add({ id: 'cake', title: 'Cake' }).until('decided');
     await setOffline(page, false);
     await mustShow(page, 'Ann · Online');
 
@@ -200,7 +200,7 @@ describe.runIf(chromium !== undefined)('the starter', () => {
       team.mutate.edit({ id: 'hall', from: { title: 'Hall' }, to: { title: 'First' } });
       team.mutate.edit({ id: 'hall', from: { title: 'First' }, to: { title: 'Second' } });
       void team.mutate.addShift({ id: 'early', job: 'hall', hours: 2, days: ['Sat'] });`);
-    await other.mutate.setDone({ id: 'hall', isDone: true }).until('committed');
+    await other.mutate.setDone({ id: 'hall', isDone: true }).until('decided');
     await setOffline(page, false);
     await notices(page).getByText('3 changes were not saved.').waitFor();
     const changes = await eachChange(page);
@@ -222,9 +222,9 @@ describe.runIf(chromium !== undefined)('the starter', () => {
   test.each(['a form', 'the settings'])('shows the one-line text of a member who is removed in %s, and offers no form', async (screen) => {
     const { stage, replica, page, id } = await start();
     const { code, receipt } = createInvitation(await replica.open(workspaceSpace(id)), 'admin');
-    await receipt.until('committed');
+    await receipt.until('decided');
     const bob = await stage.device('bob');
-    await acceptInvitation(await bob.open(homeSpace('bob')), { code, memberName: 'Bob' }).receipt.until('committed');
+    await acceptInvitation(await bob.open(homeSpace('bob')), { code, memberName: 'Bob' }).receipt.until('decided');
     const people = await bob.open(workspaceSpace(id));
     await people.read(() => undefined);
     await page.evaluate("void team.mutate.edit({ id: 'hall', from: { title: 'Old' }, to: { title: 'Refused' } })");
@@ -251,7 +251,7 @@ describe.runIf(chromium !== undefined)('the starter', () => {
   test('explains a change that a recovery has saved with another result, and offers no retry of an ended link', async () => {
     const { stage, replica, page, other } = await start();
     const backup = await stage.backUp();
-    await other.mutate.add({ id: 'ice', title: 'Ice' }).until('committed');
+    await other.mutate.add({ id: 'ice', title: 'Ice' }).until('decided');
     await job(page, 'Ice').waitFor();
     // This job is placed behind one that never comes back, so it gets another rank.
     await add(page, 'Cake');
@@ -343,9 +343,9 @@ describe.runIf(chromium !== undefined)('the starter', () => {
   test('lets a viewer read but not write, and lists the unsent work of a removed member', async () => {
     const { stage, replica, page, id } = await start();
     const { code, receipt } = createInvitation(await replica.open(workspaceSpace(id)), 'admin');
-    await receipt.until('committed');
+    await receipt.until('decided');
     const bob = await stage.device('bob');
-    await acceptInvitation(await bob.open(homeSpace('bob')), { code, memberName: 'Bob' }).receipt.until('committed');
+    await acceptInvitation(await bob.open(homeSpace('bob')), { code, memberName: 'Bob' }).receipt.until('decided');
     const people = await bob.open(workspaceSpace(id));
     await people.read(() => undefined);
 
@@ -362,7 +362,7 @@ describe.runIf(chromium !== undefined)('the starter', () => {
     await press(page, 'Add');
     await add(page, 'Music');
     expect(await titles(page)).toEqual(['Hall', 'Cake', 'Music']);
-    await people.mutate.removeMember({ user: 'ann' }).until('committed');
+    await people.mutate.removeMember({ user: 'ann' }).until('decided');
     await setOffline(page, false);
     await notices(page).getByText('2 changes cannot be sent').waitFor();
     const changes = await eachChange(page);
@@ -389,7 +389,7 @@ describe.runIf(chromium !== undefined)('the starter', () => {
     await job(page, 'job-299').waitFor();
     await setOffline(page, true);
     await page.evaluate(`for (const id of ${JSON.stringify(ids)}) team.mutate.edit({ id, from: { title: id }, to: { title: 'Imported' } })`);
-    await Promise.all(ids.map((id) => other.mutate.setDone({ id, isDone: true }).until('committed')));
+    await Promise.all(ids.map((id) => other.mutate.setDone({ id, isDone: true }).until('decided')));
     await setOffline(page, false);
     await mustShow(page, 'Ann · Online');
     await page.getByText('300 changes were not saved.').waitFor();
@@ -406,7 +406,7 @@ describe.runIf(chromium !== undefined)('the starter', () => {
     await mustShow(page, 'Ann · Offline · 1 pending');
     await field.pressSequentially('hall');
     expect(await field.inputValue()).toBe('Town hall');
-    await other.mutate.edit({ id: 'hall', from: { title: 'Hall' }, to: { title: 'Theirs' } }).until('committed');
+    await other.mutate.edit({ id: 'hall', from: { title: 'Hall' }, to: { title: 'Theirs' } }).until('decided');
     await setOffline(page, false);
     await mustShow(page, 'Ann · Online');
     await (await eachChange(page)).first().getByRole('button', { name: 'Edit again' }).click();

@@ -68,9 +68,9 @@ it.each([
   const receipt = space.mutate.fill({ id: `${kind}-${count}`, kind, count });
   expect(receipt.outcome).toEqual(expected);
   replica.goOnline();
-  await receipt.until('committed');
+  await receipt.until('decided');
   expect(receipt.outcome).toEqual(expected);
-  await replica.close();
+  await replica.close({ discard: true });
 });
 
 it('replica and server refuse to delete rows if their keys are too long in total', async () => {
@@ -81,7 +81,7 @@ it('replica and server refuse to delete rows if their keys are too long in total
   const receipt = space.mutate.name({ rows: 9_000 });
   expect(receipt.outcome).toEqual(REFUSED);
   replica.goOnline();
-  await receipt.until('committed');
+  await receipt.until('decided');
   expect(receipt.outcome).toEqual(REFUSED);
-  await replica.close();
+  await replica.close({ discard: true });
 });

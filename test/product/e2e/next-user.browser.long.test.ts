@@ -12,7 +12,7 @@ async function annsPage({ hasWorker }: { hasWorker: boolean }) {
   const [bundle, stage] = await Promise.all([bundleForPage(new URL('next-user.page.ts', import.meta.url)), Stage.start(app)]);
   // With its source map, the script is too large for a service worker in a private window.
   const script = bundle.slice(0, bundle.lastIndexOf('//# source'));
-  for (const user of ['ann', 'bob']) await (await (await stage.device(user)).open(user)).mutate.add(`secret of ${user}`).until('committed');
+  for (const user of ['ann', 'bob']) await (await (await stage.device(user)).open(user)).mutate.add(`secret of ${user}`).until('decided');
   const site = { user: 'ann', isSlow: false };
   const web = createServer(({ url }, response) => {
     const { user, isSlow } = site;

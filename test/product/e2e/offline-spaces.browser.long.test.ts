@@ -23,7 +23,7 @@ const chromium = chromiumFor('spaces that are kept offline');
 async function write(writer: Replica<typeof wikiApp>, names: readonly string[], id: string): Promise<void> {
   const home = await writer.open('home');
   for (let from = 0; from < names.length; from += PAGES_PER_UPDATE) {
-    await home.mutate.write({ id, pages: names.slice(from, from + PAGES_PER_UPDATE) }).until('committed');
+    await home.mutate.write({ id, pages: names.slice(from, from + PAGES_PER_UPDATE) }).until('decided');
   }
 }
 
@@ -64,7 +64,7 @@ test.runIf(chromium)('a device downloads many spaces with little memory, opens t
   onTestFinished(() => node.close());
   const { url } = await node.listen();
   const writer = await openReplica({ app: wikiApp, storage: memory(), dev: false, sync: [server(url, { token: 'dev:ann' })] });
-  onTestFinished(() => writer.close());
+  onTestFinished(() => writer.close({ discard: true }));
   await write(writer, Array.from({ length: COUNT }, (_, n) => `page/${n}`), 'body');
 
   const site = await servePage(await bundleForPage(new URL('offline-spaces.page.ts', import.meta.url)));

@@ -55,11 +55,11 @@ it.each(CASES.slice(0, runs(2)))('the author of %i offline updates of %i charact
   const text = 'x'.repeat(chars);
   const receipts = Array.from({ length: count }, (_, i) => notes.mutate.save({ id: String(i), text }));
   replica.goOnline();
-  await Promise.all(receipts.map((receipt) => receipt.until('committed')));
+  await Promise.all(receipts.map((receipt) => receipt.until('decided')));
   const kinds = receipts.map(({ outcome }) => outcome.kind);
   expect(kinds).toEqual(receipts.map((_, i) => (i % 10 === 0 ? 'rejected' : 'applied')));
   expect(notes.conflicts).toHaveLength(count / 10);
-  await replica.close();
+  await replica.close({ discard: true });
 });
 
 // The server keeps at most 4 MB of its log. Each of these small updates writes the whole large
@@ -69,9 +69,9 @@ it('the author of 300 small edits of a large note learns the outcome of each', a
   notes.mutate.save({ id: 'note', text: 'x'.repeat(20_000) });
   const receipts = Array.from({ length: 300 }, (_, edits) => notes.mutate.edit({ id: 'note', edits }));
   replica.goOnline();
-  await Promise.all(receipts.map((receipt) => receipt.until('committed')));
+  await Promise.all(receipts.map((receipt) => receipt.until('decided')));
   const kinds = receipts.map(({ outcome }) => outcome.kind);
   expect(kinds).toEqual(receipts.map((_, i) => (i % 10 === 0 ? 'rejected' : 'applied')));
   expect(notes.conflicts).toHaveLength(30);
-  await replica.close();
+  await replica.close({ discard: true });
 });

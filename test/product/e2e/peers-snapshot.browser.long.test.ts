@@ -55,12 +55,12 @@ it.runIf(chromium !== undefined)('any tab learns who has what, and the inspector
   await expect.poll(drawn, PATIENCE).toContain('Devices: 3. Links: 3.');
   await expect.poll(() => panel.locator('g.primary title').textContent(), PATIENCE).toBe('ann');
 
-  await ann.evaluate(() => trip.replica.close());
+  await ann.evaluate(() => trip.replica.close({ discard: true }));
   await second.evaluate(() => trip.write('team', 'shared'));
   await expect.poll(() => second.evaluate(() => trip.only()), PATIENCE).toEqual({ bob: 0, cleo: 0 });
   await expect.poll(summary, PATIENCE).toBe('Devices reached: 2. Primary: ann (not reached). Deputy: cleo.');
 
-  await cleo.evaluate(() => trip.replica.close());
+  await cleo.evaluate(() => trip.replica.close({ discard: true }));
   await expect.poll(() => second.evaluate(() => trip.only()), PATIENCE).toEqual({ bob: 1 });
   await expect.poll(() => panel.locator('g.only .alone').textContent(), PATIENCE).toBe('1 only there');
   await expect.poll(drawn, PATIENCE).toContain('Devices: 1. Links: 0.');

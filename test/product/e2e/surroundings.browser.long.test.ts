@@ -133,8 +133,9 @@ describe.runIf(chromium)('a page', () => {
       const { status } = team.health.storage;
       const errors = [];
       const isCleared = await scene.clearDevice(client, 'ann', { confirmLoss: () => true, onError: (error) => errors.push(String(error)) });
-      return [status, isCleared, errors, await client.signOut('ann', { discard: true })];
-    })()`)).toEqual(['memory', true, [], { kind: 'signed-out' }]);
+      await client.signOut('ann', { discard: true });
+      return [status, isCleared, errors];
+    })()`)).toEqual(['memory', true, []]);
   });
 
   it('can be the worker of an extension, if it is one bundle', async () => {

@@ -17,7 +17,7 @@ const PIXEL = 'R0lGODlhAQABAAAAACH5BAEKAAEALAAAAAABAAEAAAICTAEAOw==';
 async function work(url: string) {
   const client = defineClient({ app, url, token: (user) => user, onReport: () => undefined });
   const team = await (await client.open('ann')).open('team');
-  await team.mutate.note('first').until('committed');
+  await team.mutate.note('first').until('decided');
   const image = await files(team).add(Uint8Array.from(atob(PIXEL), (char) => char.charCodeAt(0)));
   await files(team).stored(image);
   return { client, team, image, via: team.health.links[0]?.via };

@@ -64,10 +64,10 @@ const tabsPage = {
   isOffline: (): boolean => replica?.offline ?? true,
   right: (): string | undefined => mustSpace().right,
   isOpen: (): boolean => space !== undefined,
-  close: async (): Promise<void> => replica?.close(),
+  close: async (): Promise<void> => replica?.close({ discard: true }),
   /** Closes the replica and deletes its store. Returns `done`, or the code of the error. */
   signOut: async (store: string): Promise<string> => {
-    await mustReplica().close();
+    await mustReplica().close({ discard: true });
     try {
       await destroyStorage(indexedDb(store));
       return 'done';

@@ -34,13 +34,13 @@ const addressOf = (user: string, editor: string, space: string): string =>
 
 async function inNode(name: string) {
   const replica = await openReplica({ app: notes, storage: memory(), sync: [server(url, { token: 'dev:cid' })] });
-  onTestFinished(() => replica.close());
+  onTestFinished(() => replica.close({ discard: true }));
   const space = await replica.open(name);
   const text = openText(space, 'write', 'n');
   const insert = async (behind: string, words: string): Promise<void> => {
     await expect.poll(() => text.toString()).toContain(behind);
     text.splice(text.toString().indexOf(behind) + behind.length, 0, words);
-    await text.flush()?.until('committed');
+    await text.flush()?.until('decided');
   };
   return { insert, stored: () => space.query((tx) => textOf(tx.body, 'n')) };
 }

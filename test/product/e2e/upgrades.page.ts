@@ -45,7 +45,7 @@ const page = {
     const calls = mustSpace().mutate as unknown as Record<string, (args: object) => Receipt>;
     const receipt = calls[name]?.(args);
     if (receipt === undefined) throw new Error(`there is no ${name} here`);
-    return (await receipt.until(stage)).kind;
+    return (await receipt.until(stage === 'committed' ? 'decided' : stage)).kind;
   },
   rows: (view: 'tentative' | 'committed' = 'tentative'): string[] =>
     mustSpace().query((tx) => tx.task.all().map(rowText), { view }),
@@ -60,7 +60,7 @@ const page = {
     mustSpace().health.links.flatMap(({ code }) => (code === undefined ? [] : [code])),
   stalled: (): string | undefined => mustSpace().health.stalled?.code,
   reports: (): readonly string[] => reports,
-  close: async (): Promise<void> => replica?.close(),
+  close: async (): Promise<void> => replica?.close({ discard: true }),
 };
 
 type Receipt = ReturnType<Space<App>['mutate']['add']>;

@@ -50,7 +50,7 @@ async function start(changeMore = async (_guest: Awaited<ReturnType<typeof openG
   team.mutate.addShift({ id: 'early', job: 'hall', hours: 2, days: ['Sat'] });
   team.mutate.setDone({ id: 'hall', isDone: true });
   await changeMore(guest);
-  await guest.close();
+  await guest.close({ discard: true });
   const stage = await Stage.start(app, { rightsOf });
   const replica = await stage.device('ann');
   return { stage, session: { user: USER, replica, home: await replica.open(homeSpace('ann')) } };
@@ -126,7 +126,7 @@ test('the copy waits for a tab that still has the store of the guest', async () 
   const { session } = await start();
   const tab = await openGuest();
   await expect(keepGuestWork(session)).rejects.toMatchObject({ code: 'store-in-use' });
-  await tab.close();
+  await tab.close({ discard: true });
   await keepGuestWork(session);
   expect(storedGuest()).toBe(null);
 });
@@ -136,7 +136,7 @@ test('a guest who has signed up gets their name, even if the list of members has
   storeGuest({ id: 'ann', secret: '' });
   const laptop = await stage.device('ann');
   const { id, receipt } = foundWorkspace(await laptop.open(homeSpace('ann')), { name: 'Party', memberName: 'Guest' });
-  await receipt.until('committed');
+  await receipt.until('decided');
   await session.home.read(() => undefined);
   await keepGuestWork(session);
   const people = await laptop.open(workspaceSpace(id));

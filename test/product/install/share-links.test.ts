@@ -21,15 +21,15 @@ async function start() {
   const people = await ann.open(workspaceSpace(id));
   (await ann.open(teamSpace(id))).mutate.add({ id: 'hall', title: 'Book the hall' });
   const invitation = createInvitation(people, 'admin');
-  await invitation.receipt.until('committed');
+  await invitation.receipt.until('decided');
   const ben = await stage.device('ben');
   const joined = acceptInvitation(await ben.open(homeSpace('ben')), { code: invitation.code, memberName: 'Ben' });
-  await joined.receipt.until('committed');
+  await joined.receipt.until('decided');
   const bens = await ben.open(workspaceSpace(id));
 
   async function share(by = people) {
     const secret = randomUUID();
-    await by.mutate.createShareLink({ id: visitorId(secret) }).until('committed');
+    await by.mutate.createShareLink({ id: visitorId(secret) }).until('decided');
     return secret;
   }
 
@@ -52,14 +52,14 @@ async function start() {
 test('a visitor reads while an invitation is open, writes nothing, and is out once their link is revoked', async () => {
   const { people, share, visit } = await start();
   const secret = await share();
-  await createInvitation(people, 'member').receipt.until('committed');
+  await createInvitation(people, 'member').receipt.until('decided');
   const vic = await visit(secret);
   const other = await visit(await share());
   await other.mustSee();
   await vic.mustSee();
   await (await visit(randomUUID())).mustBeOut();
 
-  await people.mutate.revokeShareLink({ id: visitorId(secret) }).until('committed');
+  await people.mutate.revokeShareLink({ id: visitorId(secret) }).until('decided');
   await vic.mustBeOut();
   await other.mustSee();
   other.team.mutate.remove({ id: 'hall' });
@@ -71,10 +71,10 @@ test('a link ends with the role of its maker, and with its workspace', async () 
   const ofBen = await visit(await share(bens));
   const ofAnn = await visit(await share());
   await ofBen.mustSee();
-  await people.mutate.setRole({ user: 'ben', role: 'member' }).until('committed');
+  await people.mutate.setRole({ user: 'ben', role: 'member' }).until('decided');
   await ofBen.mustBeOut();
   const refused = bens.mutate.createShareLink({ id: visitorId(randomUUID()) });
-  expect(await refused.until('committed')).toMatchObject({ code: 'managers-only' });
+  expect(await refused.until('decided')).toMatchObject({ code: 'managers-only' });
 
   await ofAnn.mustSee();
   home.mutate.deleteWorkspace({ workspace: id });
@@ -104,7 +104,7 @@ test('the links in restored data end before its server starts, and the lost work
   const { stage, id, ann, ben, share, visit } = await start();
   const inBackup = await share();
   const backup = await stage.backUp();
-  await (await ann.open(teamSpace(id))).mutate.add({ id: 'cake', title: 'Bake a cake' }).until('committed');
+  await (await ann.open(teamSpace(id))).mutate.add({ id: 'cake', title: 'Bake a cake' }).until('decided');
   ann.goOffline();
   ben.goOffline();
   await stage.restore(backup, '--recover');

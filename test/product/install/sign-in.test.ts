@@ -41,7 +41,7 @@ async function serve() {
   async function device(token: string, user: string = userOf('provider|Zoë *')) {
     const reports: string[] = [];
     const replica = await openReplica({ app, user, storage: memory(), sync: [server(url, { token })], onReport: ({ code }) => reports.push(code) });
-    onTestFinished(() => replica.close());
+    onTestFinished(() => replica.close({ discard: true }));
     return { replica, reports, home: await replica.open(homeSpace(user)) };
   }
   return { sign, device };

@@ -18,7 +18,7 @@ test('removing a job and undoing that offline keeps what a teammate did meanwhil
   bob.team.mutate.take({ id: 'hall' });
   const text = openText(bob.team, 'describe', 'hall');
   text.splice(0, 0, 'For 40 people');
-  await text.flush()?.until('committed');
+  await text.flush()?.until('decided');
   text.close();
   ann.replica.goOnline();
   await settle();
@@ -36,7 +36,7 @@ test('a change to a job that somebody has removed is rejected', async () => {
   await settle();
   bob.replica.goOffline();
   const late = [bob.team.mutate.take({ id: 'hall' }), bob.team.mutate.attach({ id: 'hall' })];
-  await ann.team.mutate.remove({ id: 'hall' }).until('committed');
+  await ann.team.mutate.remove({ id: 'hall' }).until('decided');
   bob.replica.goOnline();
   await settle();
   expect(late.map(({ outcome }) => outcome)).toMatchObject([{ code: 'removed' }, { code: 'removed' }]);
@@ -62,7 +62,7 @@ test('no mutation changes a job that is done, and neither does an undo', async (
   ];
   text.close();
   ann.team.mutate.setDone({ id: 'cake', isDone: true });
-  await ann.team.mutate.setDone({ id, isDone: true }).until('committed');
+  await ann.team.mutate.setDone({ id, isDone: true }).until('decided');
   const locked = ann.team.query((tx) => tx.job.get(id));
   bob.replica.goOnline();
   await settle();
@@ -73,7 +73,7 @@ test('no mutation changes a job that is done, and neither does an undo', async (
 
 test('a job can be moved even when that gives new ranks to jobs that are done', async () => {
   const replica = await openReplica({ app, user: 'ann', storage: memory() });
-  onTestFinished(() => replica.close());
+  onTestFinished(() => replica.close({ discard: true }));
   const team = await replica.open('team');
   team.mutate.add({ id: 'last', title: 'Last' });
 
@@ -113,7 +113,7 @@ test('editing a job and undoing that offline keeps the same edit by a teammate',
   const edit = { id: 'hall', from: { due: null }, to: { due: '2030-05-01' } };
   ann.replica.goOffline();
   ann.team.mutate.edit(edit).undo();
-  await bob.team.mutate.edit(edit).until('committed');
+  await bob.team.mutate.edit(edit).until('decided');
   ann.replica.goOnline();
   await settle();
 
@@ -141,7 +141,7 @@ test('the task that announces a job finds it in a space that the backend has not
   await addMembers(server);
   const team = await (await server.device('ann')).open(TEAM);
   for (const id of ['hall', 'cake']) team.mutate.add({ id, title: id });
-  await team.mutate.take({ id: 'hall' }).until('committed');
+  await team.mutate.take({ id: 'hall' }).until('decided');
 
   const log = vi.spyOn(console, 'log');
   onTestFinished(() => log.mockRestore());
@@ -154,7 +154,7 @@ test('a member changes their own name and nothing else', async () => {
   const { bob } = await startTeam();
   const people = await bob.replica.open(PEOPLE);
   await people.read(() => undefined);
-  await people.mutate.setMemberName({ name: 'Robert' }).until('committed');
+  await people.mutate.setMemberName({ name: 'Robert' }).until('decided');
   expect(people.query((tx) => tx.member.all().map(({ name, role }) => `${name} ${role}`)))
     .toEqual(['ann member', 'Robert member', 'cid member']);
 });

@@ -39,22 +39,22 @@ async function play() {
   book(offline, 'moved', { orElse: ['red'] });
   const refused = book(offline, 'refused');
   const stop = new AbortController();
-  const aborted = refused.until('committed', { signal: stop.signal }).catch(({ name }) => name);
+  const aborted = refused.until('decided', { signal: stop.signal }).catch(({ name }) => name);
   stop.abort();
   await refused.until('saved');
   const exported = (await before.exportUnsynced()).length > 0;
-  await before.close();
+  await before.close({ discard: true });
 
   const other = await open(sdk.memory());
-  await book(await other.open('team'), 'first').until('committed');
+  await book(await other.open('team'), 'first').until('decided');
   const after = await open(disk);
   after.wake();
   const team = await after.open('team');
   const found = team.live((tx) => tx.booking.index('byWord').get('cafe').all());
-  await book(team, 'last', { room: 'green' }).until('committed');
+  await book(team, 'last', { room: 'green' }).until('decided');
   const rows = found.get().map(({ id, room, at }) => `${id} ${room} ${at.getTime()}`).sort();
   const stored = await after.stored();
-  await Promise.all([after.close(), other.close()]);
+  await Promise.all([after, other].map((one) => one.close({ discard: true })));
 
   const places = new Map();
   const bench = { kind: 'memory', storage: (place) => places.get(place) ?? places.set(place, sdk.memory()).get(place) };

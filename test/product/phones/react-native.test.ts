@@ -15,7 +15,7 @@ const app = defineApp({ name: 'visits', version: 1, files: {}, tables, mutations
 
 async function openSite() {
   const replica = await openReplica({ app, storage: memory() });
-  onTestFinished(() => replica.close());
+  onTestFinished(() => replica.close({ discard: true }));
   return { replica, site: await replica.open('site') };
 }
 
@@ -86,7 +86,7 @@ test.each([undefined, 'capacitor://localhost', 'file:///app.html'])('a path is r
   const options = { app, storage: memory(), sync: [server('/sync')], offline: true };
   await expect(openReplica(options)).rejects.toMatchObject({ code: 'bad-server-url' });
   vi.stubGlobal('location', new URL('https://app.example'));
-  await (await openReplica(options)).close();
+  await (await openReplica(options)).close({ discard: true });
 });
 
 test.each([new Error('no'), new DOMException('no', 'NotReadableError'), 'no', null])('a URL that fails with %s is not asked for again', async (error) => {

@@ -25,7 +25,7 @@ async function open() {
 
 const before = await open();
 const id = await before.photos.add(bytes);
-await before.replica.close();
+await before.replica.close({ discard: true });
 before.db.close();
 
 const { db, replica, team, photos } = await open();
@@ -37,4 +37,4 @@ await photos.stored(id);
 files(team, { cacheBytes: 0 });
 while (records() > 0) await new Promise((resolve) => setTimeout(resolve, 20));
 process.stdout.write(JSON.stringify({ ...found, fromServer: await isRight() }));
-await replica.close();
+await replica.close({ discard: true });

@@ -25,14 +25,14 @@ async function open(storage, offline = false) {
 }
 
 const office = await open(memory());
-await Array.from({ length: ROWS }, (_, n) => office.team.mutate.put({ id: `p${n}`, notes: NOTES })).at(-1).until('committed');
+await Array.from({ length: ROWS }, (_, n) => office.team.mutate.put({ id: `p${n}`, notes: NOTES })).at(-1).until('decided');
 const first = await open(sqlite(await openDatabase(join(folder, 'whole'))));
 await first.team.read(() => undefined, { timeoutMs: 120_000 });
-await office.team.mutate.put({ id: 'long', notes: 'The pump is dry. '.repeat(1_000) }).until('committed');
+await office.team.mutate.put({ id: 'long', notes: 'The pump is dry. '.repeat(1_000) }).until('decided');
 await first.team.read(() => undefined, { timeoutMs: 120_000 });
 first.replica.goOffline();
 const id = await files(first.team).add(photo);
-await Promise.all([office.replica.close(), first.replica.close()]);
+await Promise.all([office.replica.close({ discard: true }), first.replica.close()]);
 
 let [multiplications, hashedBytes] = [0, 0];
 const [{ imul }, digest] = [Math, crypto.subtle.digest.bind(crypto.subtle)];
@@ -70,7 +70,7 @@ async function startOnBrokenFile() {
   for (const name of ['broken', 'destroyed']) writeFileSync(join(folder, name), bytes);
   const storage = sqlite(await openDatabase(join(folder, 'destroyed')));
   const { replica, reports, team } = await open(sqlite(await openDatabase(join(folder, 'broken'))));
-  await team.pending()[0].receipt.until('committed');
+  await team.pending()[0].receipt.until('decided');
   const seen = { rows: team.query((tx) => tx.page.all().length), reports: [...reports], storage: replica.health.storage.status };
   return { ...seen, destroyed: await destroyStorage(storage).catch(({ code }) => code) };
 }

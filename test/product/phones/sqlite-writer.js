@@ -23,9 +23,9 @@ try {
   }
   print(space.query(totalOf));
   replica.goOnline();
-  await space.mutate.add({ id: 'last', by: 1 }).until('committed');
+  await space.mutate.add({ id: 'last', by: 1 }).until('decided');
   print(space.query(totalOf, { view: 'committed' }));
-  await replica.close();
+  await replica.close({ discard: true });
 } catch (error) {
   print(error.code ?? error.stack);
 }

@@ -70,7 +70,7 @@ async function inSpace<T>(name: string, work: (space: Notes) => T | Promise<T>, 
   const sync = storage === undefined ? [server(`ws://127.0.0.1:${port}/sync`, { token: 'dev:ann' })] : [];
   const replica = await openReplica({ app, user: 'ann', dev: false, storage: storage ?? memory(), sync });
   const result = await work(await replica.open(name));
-  await replica.close();
+  await replica.close({ discard: true });
   return result;
 }
 
@@ -118,7 +118,7 @@ async function production(): Promise<void> {
     // Windows allows no file with the name of this space.
     await inSpace('con', async (space) => {
       photoId = await files(space).add(photo);
-      await space.mutate.put({ id: 1, text: photoId }).until('committed');
+      await space.mutate.put({ id: 1, text: photoId }).until('decided');
       await files(space).stored(photoId);
     });
 
@@ -126,13 +126,13 @@ async function production(): Promise<void> {
     await inSpace('team', (space) => fill(space, MANY, 'committed'));
 
     step('it stops an endless mutation');
-    const outcome = await inSpace('loop', (space) => space.mutate.loop(null).until('committed'));
+    const outcome = await inSpace('loop', (space) => space.mutate.loop(null).until('decided'));
     assert.equal(outcome.kind === 'rejected' && outcome.code, 'limit-exceeded');
 
     step('it erases a space from its disk');
     const traces = (): string[] =>
       filesBelow('data').filter((path) => !/(lock\.mdb|\.new)$/.test(path) && readFileSync(path).includes('A secret'));
-    await inSpace('private', (space) => space.mutate.put({ id: 1, text: 'A secret' }).until('committed'));
+    await inSpace('private', (space) => space.mutate.put({ id: 1, text: 'A secret' }).until('decided'));
     assert.notDeepEqual(traces(), []);
     await oxbow('space', 'delete', 'private', '--yes');
     assert.deepEqual(traces(), []);
@@ -166,7 +166,7 @@ async function development(): Promise<void> {
     await inSpace('team', async (space) => {
       await fill(space, 3, 'committed');
       writeFileSync('app.ts', source);
-      assert.equal((await space.mutate.addedLater({ id: 4, text: '' }).until('committed')).kind, 'applied');
+      assert.equal((await space.mutate.addedLater({ id: 4, text: '' }).until('decided')).kind, 'applied');
     });
 
     step('it starts empty when its data is deleted, except for the files that Windows holds');

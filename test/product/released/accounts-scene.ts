@@ -79,9 +79,9 @@ export class Scene {
     this.#ends.push(end);
   }
 
-  async running<T extends { close(): Promise<unknown> }>(starting: Promise<T>): Promise<T> {
+  async running<T extends { close(options?: object): Promise<unknown> }>(starting: Promise<T>): Promise<T> {
     const one = await starting;
-    this.atEnd(() => one.close());
+    this.atEnd(() => ('goOffline' in one ? one.close({ discard: true }) : one.close()));
     return one;
   }
 

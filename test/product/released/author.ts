@@ -6,6 +6,7 @@
  */
 import type { Receipt, Replica, Space } from '@oxbow/sdk';
 import type { app } from './app.js';
+import { decided } from './decided.js';
 
 export const DAY = new Date('2026-11-30T00:00:00Z');
 
@@ -41,7 +42,7 @@ export class Author {
     const built = this.#team.mutate.retitle({ id: `${this.#name}-3`, title: 'of a refused booking' });
     this.#replica.goOnline();
     const kinds: string[] = [];
-    for (const receipt of [moved, refused, built]) kinds.push((await receipt.until('committed')).kind);
+    for (const receipt of [moved, refused, built]) kinds.push((await decided(receipt)).kind);
     if (kinds.join() !== 'alternative,rejected,rejected') throw new Error(`they ended as ${kinds.join()}`);
     this.#replica.goOffline();
   }

@@ -10,6 +10,7 @@ import * as sdk from '@oxbow/sdk/node';
 import type pg from 'pg';
 import type { ServerOptions } from '../../../packages/server/src/index.js';
 import { cafe, CAFE_MIRROR, menus, QUEUE } from './cafe-app.js';
+import { decided } from './decided.js';
 import { startNode, type Servers } from './servers.js';
 
 /** The parts of today's SDK that the `client.mjs` of a released build has, too. */
@@ -57,7 +58,7 @@ export async function startCafe(folder: string, app: AppDefinition = cafe, limit
         app: release, user, offline, dev: false, storage: of.file(join(folder, store)), fallbackToMemory: false,
         sync: [of.server(node.urls, { token: user })], onReport: ({ code }) => events.push(code),
       });
-      return { replica, bar: await replica.open('cafe/bar'), close: () => replica.close() };
+      return { replica, bar: await replica.open('cafe/bar'), close: () => replica.close({ discard: true }) };
     },
     async admin(route) {
       const url = new URL(`/cluster/${route}`, node.urls[0]?.replace('ws:', 'http:'));
@@ -82,7 +83,7 @@ function untilClosed(run: (signal: AbortSignal) => Promise<unknown>): Running {
 /** Its handler writes with a mutation alone, and is safe to repeat. */
 export async function startWorker({ replica, bar }: Device, of = today): Promise<Running> {
   const queue = await replica.open(QUEUE);
-  const print = (guest: unknown) => bar.mutate.print(String(guest)).until('committed');
+  const print = (guest: unknown) => decided(bar.mutate.print(String(guest)));
   return untilClosed((signal) => of.work(queue, { print }, { leaseMs: 3_000, signal }));
 }
 

@@ -40,6 +40,6 @@ test('a page of the last release syncs with a server that has constraints, and g
     expect(rows.map(({ id }) => id)).toEqual(['first', 'free', 'second choice']);
     expect(bob.query((tx) => tx.booking.all())).toEqual(rows);
   } finally {
-    await page.close();
+    await page.close({ discard: true });
   }
 });

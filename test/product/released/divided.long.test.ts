@@ -46,7 +46,7 @@ test.each(data)('$what of build $build is divided into partitions while a client
   const replica = await released.openReplica({
     app: released.app, storage: released.memory(), sync: [released.server(servers.urls, { token: 'dev:ivy' })],
   });
-  started.push(replica);
+  started.push({ close: () => replica.close({ discard: true }) });
   const author = await Author.open('ivy', replica);
   const spaces = await Promise.all(SPACES.map((name) => replica.open(name)));
   const receipts: sdk.Receipt[] = [];
@@ -63,7 +63,7 @@ test.each(data)('$what of build $build is divided into partitions while a client
   expect(spaces.map((space) => space.summary().csn)).toEqual([commits + made, ...SPACES.slice(1).map(() => made)]);
   await expect.poll(async () => (await statusOf(servers)).partitions?.isDivided, WAIT).toBe(true);
 
-  await replica.close();
+  await replica.close({ discard: true });
   await servers.close();
   started = [];
   for (let restarts = 0; ; restarts++) {

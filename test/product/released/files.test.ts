@@ -39,7 +39,7 @@ test('a client of the last release syncs a space with files, and its commit clea
   const bob = await opened(url);
   onTestFinished(async () => {
     bob.close();
-    await Promise.all(replicas.map((replica) => replica.close()));
+    await Promise.all(replicas.map((replica) => replica.close({ discard: true })));
     await servers.close();
     rmSync(folder, { recursive: true, force: true });
   });

@@ -36,7 +36,7 @@ export class GroupDevices {
       app: of.accounts, storage: of.file(path('store')), fallbackToMemory: false,
       sync: [trip, of.peers({ keys: of.keysFile(path('keys')), connection: () => this.#wires.connection(user) })],
     });
-    return { group: trip, bank, close: () => bank.close() };
+    return { group: trip, bank, close: () => bank.close({ discard: true }) };
   }
 }
 

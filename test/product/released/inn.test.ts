@@ -56,7 +56,7 @@ describe.each(stored)('$packed of build $build has', ({ build, packed }) => {
 
     replica.goOnline();
 
-    expect(await pending?.receipt?.until('committed')).toMatchObject({ kind: 'rejected', code: 'space-deleted' });
+    expect(await pending?.receipt?.until('decided')).toMatchObject({ kind: 'rejected', code: 'space-deleted' });
     const stay = { room: 'porch', guest: 'dan' };
     expect(await annex.mutate.book(stay).until('committed')).toEqual({ kind: 'applied' });
     expect(await annex.read((tx) => tx.stay.all(), PATIENT)).toEqual([stay]);

@@ -51,6 +51,6 @@ export async function openDevice(
   return {
     replica, bench, reports,
     journal: (view) => bench.query((tx) => tx.line.all().map(({ text }) => text), view && { view }),
-    close: () => replica.close(),
+    close: () => replica.close({ discard: true }),
   };
 }

@@ -77,7 +77,7 @@ async function withNotes() {
     const space = await replica.open('notes');
     if (isOnline) await expect.poll(() => storage.notePages.length > 0 && space.health.csn > 0, PATIENT).toBe(true);
     const first = space.query((tx) => tx.note.index('sorted').first()?.id);
-    await replica.close();
+    await replica.close({ discard: true });
     expect(reports).toEqual([]);
     return first;
   };
@@ -123,7 +123,7 @@ describe('a large table', () => {
     await expect.poll(() => [edit.stage, space.health.storage.status], PATIENT).toEqual(['saved', 'ok']);
     replica.goOnline();
     await edit.until('committed');
-    await replica.close();
+    await replica.close({ discard: true });
     for (const sdk of [today, await releasedSdk<typeof today>()]) expect(await visit(sdk, new Disk([...storage.writes]))).toBe(ROWS + 49);
   });
 
@@ -140,7 +140,7 @@ describe('a large table', () => {
     const replica = await stage.device('ann', { storage, offline: true });
     expect((await replica.open('notes')).query((tx) => tx.note.index('sorted').get(-5).count())).toBe(1);
     await expect.poll(() => storage.notePages.every(({ orders }) => orders?.['#2["rank"]']), PATIENT).toBe(true);
-    await replica.close();
+    await replica.close({ discard: true });
     expect(await visit(today, storage)).toBe(ROWS - 1);
   });
 
@@ -161,7 +161,7 @@ describe('a large table', () => {
         expect(state?.builds).toHaveLength(1);
         await expect.poll(() => state?.builds.length, PATIENT).toBe(0);
         expect(space.query((tx) => tx.note.index('sorted').count())).toBe(ROWS);
-        await replica.close();
+        await replica.close({ discard: true });
       }
     }
     expect(stage.reports).toEqual([]);

@@ -56,7 +56,7 @@ test('backups, the list of spaces and the past are whole while the groups of bui
   await Promise.all([write(), list(), backUp()]);
   expect(await balancesAt(bank)).toEqual(balancesAfter(done));
   expect(await balancesAt(bank, scene.times.earnedAt.partitions)).toEqual(balancesAfter(EARNED));
-  await bank.close();
+  await bank.close({ discard: true });
   await servers.close();
 
   for (const file of backups) {

@@ -5,6 +5,7 @@
 import * as backend from '@oxbow/sdk/backend';
 import { files } from '@oxbow/sdk/files';
 import * as sdk from '@oxbow/sdk/node';
+import { decided } from './decided.js';
 import { office } from './office-app.js';
 
 /** The parts of today's SDK that the `client.mjs` of a released build has, too. */
@@ -57,7 +58,7 @@ export async function leaveWaiting(replica: Office, user: string): Promise<void>
   replica.goOffline();
   const photo = await files(notes).add(photoOf(user));
   await notes.mutate.write({ id: user, photo, day: DAY }).until('saved');
-  await replica.close();
+  await replica.close({ discard: true });
 }
 
 export interface Waiting {
@@ -72,7 +73,7 @@ export async function sendWaiting(replica: Office, user: string, of = today): Pr
   const bytes = Buffer.from(await (await of.files(notes).blob(photo)).arrayBuffer());
   const pending = notes.pending();
   replica.goOnline();
-  for (const { receipt } of pending) await receipt?.until('committed');
+  for (const { receipt } of pending) if (receipt) await decided(receipt);
   await of.files(notes).stored(photo);
   return { updates: pending.length, hasPhoto: bytes.equals(photoOf(user)) };
 }

@@ -38,7 +38,7 @@ async function released(user: string, { urls }: Servers, first: number): Promise
   const replica = await old.openReplica({
     app: old.app, storage: old.memory(), sync: [old.server(order, { token: `dev:${user}` })],
   });
-  started.push(replica);
+  started.push({ close: () => replica.close({ discard: true }) });
   return replica;
 }
 

@@ -111,13 +111,13 @@ test('a signed update with `context.seen` passes through a peer and a server of 
   await expect.poll(() => ann.ids('tentative'), WAIT).toEqual(['ann', 'bob']);
   await connect(bob, carrier);
   await expect.poll(() => carrier.ids('tentative'), WAIT).toEqual(['ann', 'bob']);
-  await Promise.all([ann, bob].map(({ replica }) => replica.close()));
+  await Promise.all([ann, bob].map(({ replica }) => replica.close({ discard: true })));
 
   await connect(carrier, reader);
   await expect.poll(() => reader.ids('tentative'), WAIT).toEqual(['ann', 'bob']);
   expect(sendersOfSeen).toContain('carrier');
 
-  await reader.replica.close();
+  await reader.replica.close({ discard: true });
   nodes.spawn(0);
   await expect.poll(() => carrier.ids('committed'), WAIT).toEqual(['ann', 'bob']);
 }, 240_000);

@@ -37,7 +37,7 @@ const releasedPage = {
   writeOffline: (): Promise<void> => author.writeOffline(),
   contents: (): Promise<Contents> => contentsOf(replica, authorName),
   goOnline: (): void => replica.goOnline(),
-  close: (): Promise<void> => replica.close(),
+  close: (): Promise<void> => replica.close({ discard: true }),
   stored: async (): Promise<StoredSite> => (
     { database: await readDatabase('oxbow/rooms'), localStorage: { ...localStorage } }
   ),

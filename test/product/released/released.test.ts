@@ -93,7 +93,7 @@ describe.each(buildsWith('node.gz').filter(isInThisRun))('the data that build %s
     expect(await rowsAt(urls, 'team')).toEqual(now.team.committed);
     expect(await rowsAt(urls, `home-of-${name}`)).toEqual(now.home.committed);
 
-    await replica.close();
+    await replica.close({ discard: true });
     expect(await contentsOf(await open(name, store), name)).toEqual(now);
   });
 
@@ -162,7 +162,7 @@ describe.each(buildsWith('node.gz').filter(isInThisRun))('the data that build %s
       app: released.app, storage: released.file(join(folder, 'replica')),
       sync: [released.server(urls, { token: 'dev:cem' })],
     });
-    started.push(replica);
+    started.push({ close: () => replica.close({ discard: true }) });
     await sent(replica, 'cem');
     const author = await Author.open('cem', replica);
     const team = await replica.open('team');
@@ -192,7 +192,7 @@ describe.each(buildsWith('node.gz').filter(isInThisRun))('the data that build %s
         }, address),
       }],
     });
-    started.push(replica);
+    started.push({ close: () => replica.close({ discard: true }) });
     const read = await replica.open('busy');
     await read.read(() => undefined, { timeoutMs: WAIT.timeout });
     const writer = await open('gus', sdk.memory(), urls);
@@ -209,14 +209,14 @@ describe.each(buildsWith('node.gz').filter(isInThisRun))('the data that build %s
     const today = await open('cem', fileStore());
     const written = (await Author.open('cem', today)).book(await today.open('team'), { id: 'cem-7', hour: 20 });
     await written.until('saved');
-    await today.close();
+    await today.close({ discard: true });
 
     const released = await releasedSdk<Sdk>();
     const replica = await released.openReplica({
       app: released.app, storage: released.file(join(folder, 'replica')),
       sync: [released.server(urls, { token: 'dev:cem' })],
     });
-    started.push(replica);
+    started.push({ close: () => replica.close({ discard: true }) });
     await sent(replica, 'cem');
     expect(await rowsAt(urls, 'team')).toHaveLength(committedRows(['ann', 'bob'], ['cem']).length + 1);
   });
@@ -230,12 +230,12 @@ describe.each(buildsWith('node.gz').filter(isInThisRun))('the data that build %s
       app, storage: fileStore(), onReport: (error) => reports.push(error),
       sync: [sdk.server(urls, { token: 'dev:cem' }), peers({ keys: sdk.keysFile(join(folder, 'keys')) })],
     });
-    started.push(today);
+    started.push({ close: () => today.close({ discard: true }) });
     await sent(today, 'cem');
     await expect.poll(() => today.peers.isCertified, WAIT).toBe(true);
     today.goOffline();
     await (await Author.open('cem', today)).book(await today.open('team'), { id: 'cem-7', hour: 20 }).until('saved');
-    await today.close();
+    await today.close({ discard: true });
 
     // The store's id was made from a key now, and a replica without that key cannot prove it.
     const released = await releasedSdk<Sdk>();
@@ -243,7 +243,7 @@ describe.each(buildsWith('node.gz').filter(isInThisRun))('the data that build %s
       app: released.app, storage: released.file(join(folder, 'replica')),
       sync: [released.server(urls, { token: 'dev:cem' })],
     });
-    started.push(replica);
+    started.push({ close: () => replica.close({ discard: true }) });
     await sent(replica, 'cem');
     expect(await rowsAt(urls, 'team')).toHaveLength(committedRows(['ann', 'bob'], ['cem']).length + 1);
   });
@@ -255,7 +255,7 @@ describe.each(buildsWith('node.gz').filter(isInThisRun))('the data that build %s
     const client = async (storage: sdk.Storage, offline = false): Promise<Replica> => {
       const sync = [released.server(urls, { token: 'dev:cem' })];
       const replica = await released.openReplica({ app: released.app, storage, sync, offline });
-      started.push(replica);
+      started.push({ close: () => replica.close({ discard: true }) });
       return replica;
     };
     fileStore();
@@ -296,7 +296,7 @@ describe.each(buildsWith('node.gz').filter(isInThisRun))('the data that build %s
     const sync = [released.server(urls, { token: 'dev:cem' })];
     const opened = async (): Promise<Replica> => {
       const replica = await released.openReplica({ app: released.app, storage, sync, offline: true });
-      started.push(replica);
+      started.push({ close: () => replica.close({ discard: true }) });
       return replica;
     };
     const book = (author: Author, team: sdk.Space<typeof app>, from: number): void => {
@@ -309,7 +309,7 @@ describe.each(buildsWith('node.gz').filter(isInThisRun))('the data that build %s
     replica.goOnline();
     await expect.poll(() => team.pending().length, WAIT).toBe(0);
     const rows = rowsOf(team, 'committed');
-    await replica.close();
+    await replica.close({ discard: true });
 
     replica = await opened();
     team = await replica.open('team');
@@ -332,7 +332,7 @@ async function open(user: string, storage: sdk.Storage, urls?: readonly string[]
     sync: urls === undefined ? [] : [sdk.server(urls, { token: `dev:${user}` })],
     onReport: (error) => reports.push(error),
   });
-  started.push(replica);
+  started.push({ close: () => replica.close({ discard: true }) });
   return replica;
 }
 
@@ -357,7 +357,7 @@ async function rowsAt(urls: readonly string[], name: string): Promise<string[]> 
   const space = await replica.open(name);
   await space.read(() => undefined, { timeoutMs: WAIT.timeout });
   const rows = rowsOf(space, 'committed');
-  await replica.close();
+  await replica.close({ discard: true });
   return rows;
 }
 
@@ -369,6 +369,6 @@ async function commitOne(urls: readonly string[]): Promise<number> {
   const team = await replica.open('team');
   expect(await author.book(team, { id: 'gus-1', hour: 9 }).until('committed')).toEqual({ kind: 'applied' });
   const { csn } = team.summary();
-  await replica.close();
+  await replica.close({ discard: true });
   return csn;
 }

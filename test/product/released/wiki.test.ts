@@ -14,6 +14,7 @@ import { describe, expect, test } from 'vitest';
 import { schema } from '../../features/text/schema.js';
 import { buildsWith, Scene, WAIT } from './accounts-scene.js';
 import { clientsFor, isBefore, LAST_RELEASE, pathIn, releasedSdk } from './builds.js';
+import { decided } from './decided.js';
 import { startNode } from './servers.js';
 import { editRich, rangeOf, shownBy, signIn, synced, today, WIKI_SERVER, type WikiFacts } from './wiki.js';
 
@@ -57,7 +58,7 @@ describe.each(buildsWith('wiki.json'))('the wiki that build %s stored:', (build)
       const of = isReleased ? released : today;
       const cem = await as('cem', { of });
       const home = await cem.replica.open(of.homeSpace('cem'));
-      const accept = (code: string) => of.acceptInvitation(home, { code, memberName: 'Cem' }).receipt.until('committed');
+      const accept = (code: string) => decided(of.acceptInvitation(home, { code, memberName: 'Cem' }).receipt);
       expect(await accept(facts.codes.used)).toMatchObject({ kind: 'rejected', code: 'forbidden' });
       expect(await accept(facts.codes.open)).toEqual({ kind: 'applied' });
       const pages = await cem.pages();
@@ -182,7 +183,7 @@ test.each(buildsWith('wiki-deleted-link.json'))('`cleanText` removes a deleted l
   space.mutate.load(rows);
   expect(space.mutate.clean('rich').outcome).toEqual({ kind: 'applied' });
   const cleaned = space.query((tx) => tx.body.all());
-  await replica.close();
+  await replica.close({ discard: true });
   // Later clients remove the link themselves.
   expect([rows, cleaned].map((all) => JSON.stringify(all).includes('secret'))).toEqual([isBefore('0.5.0', build), false]);
   const isDeleted = ({ parts }: TextRow): boolean => parts.every((part) => typeof part === 'number');

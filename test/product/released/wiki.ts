@@ -8,6 +8,7 @@ import { EditorState } from 'prosemirror-state';
 import { EditorView } from 'prosemirror-view';
 import type { ServerOptions } from '../../../packages/server/src/index.js';
 import { schema } from '../../features/text/schema.js';
+import { decided } from './decided.js';
 import { wiki } from './wiki-app.js';
 
 /** The parts of today's SDK that the `client.mjs` of a released build has, too. */
@@ -84,6 +85,7 @@ export function rangeOf({ state }: EditorView, words: string): [from: number, to
 
 /** Resolves when the device has sent all its updates, and has all commits of the server. */
 export async function synced(pages: Pages): Promise<void> {
-  await pages.pending().at(-1)?.receipt?.until('committed');
+  const last = pages.pending().at(-1)?.receipt;
+  if (last !== undefined) await decided(last);
   await pages.read(() => undefined, { timeoutMs: 60_000 });
 }

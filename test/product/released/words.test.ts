@@ -32,7 +32,7 @@ async function withNote(text: string) {
   const sync = [sdk.server((await node.listen()).url, { token: 'ann' })];
   const replica = await sdk.openReplica({ app: appOf(sdk), storage: sdk.memory(), sync, dev: false });
   onTestFinished(async () => {
-    await replica.close();
+    await replica.close({ discard: true });
     await node.close();
     rmSync(data, { recursive: true });
   });

@@ -70,7 +70,7 @@ async function writeNode(folder: string, into: string): Promise<number> {
   await ann.importUnsynced(await bob.exportUnsynced(), { signedOnly: true });
   for (const payment of [SIGNED, ...WAITING]) await (await make(ann, payment)).until('saved');
   writeFileSync(join(into, 'peer.oxbow'), await ann.exportUnsynced());
-  for (const one of [ann, bob, node]) await one.close();
+  for (const one of [ann, bob, node]) await one.close({ discard: true });
   packFolder(join(folder, 'ann'), join(into, 'peer-replica.gz'));
   packFolder(data, join(into, 'accounts-node.gz'));
   copyFileSync(keys, join(into, 'peers.json'));
@@ -116,7 +116,7 @@ async function writeDividing(folder: string, into: string): Promise<number> {
   const whole = await startCluster(folder, false, undefined, ACCOUNTS_SERVER);
   const before = await open(whole.urls);
   const earnedAt = await fill(before);
-  await before.close();
+  await before.close({ discard: true });
   await whole.close();
 
   let driving: Silenced | undefined;
@@ -128,7 +128,7 @@ async function writeDividing(folder: string, into: string): Promise<number> {
   await until(async () => ((await statusOf(nodes)).partitions?.here ?? 0) > 0);
   const bank = await open(nodes.urls);
   await commit(bank, round('dividing'));
-  await bank.close();
+  await bank.close({ discard: true });
   const { undivided } = (await statusOf(nodes)).partitions ?? {};
   if (undivided === 0) throw new Error('No partitions are left to divide.');
   await nodes.close();
@@ -146,7 +146,7 @@ async function writeProcesses(into: string): Promise<number> {
       [...(await served.metric('oxbow_partitions_led')).values()].join() === '128,128');
     const bank = await open([served.url]);
     const earnedAt = await fill(bank);
-    await bank.close();
+    await bank.close({ discard: true });
     await served.stop();
     packFolder(served.data, join(into, 'processes.gz'));
     return earnedAt;
@@ -185,7 +185,7 @@ async function writeRegrouped(folder: string, into: string): Promise<void> {
     await until(() => order('add', 'd').then(() => true, () => false));
     await restsWith(/^64,64,64,64$/);
     await commit(bank, round('regrouped'));
-    await bank.close();
+    await bank.close({ discard: true });
     await Promise.all(nodes.numbers.map((node) => nodes.signal(node, 'SIGTERM')));
     packFolder(data, join(into, 'regrouped.gz'));
   } finally {
@@ -209,7 +209,7 @@ async function writeKept(folder: string, into: string): Promise<void> {
   await sleep(1_000);
   await Promise.all(nodes.all.slice(0, 2).map((node) => node.close()));
   for (const payment of KEPT) await (await make(bank, payment)).until('shared');
-  for (const one of [bank, nodes]) await one.close();
+  for (const one of [bank, nodes]) await one.close({ discard: true });
   packFolder(data, join(into, 'kept.gz'));
 }
 

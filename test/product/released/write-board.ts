@@ -31,7 +31,7 @@ export async function writeBoard(temporary: string, into: string): Promise<void>
 
   await writePredecessor(ann, bob);
   await writeIncompleteOrder({ cem, eve }, dan);
-  for (const device of [ann, bob, cem, dan, eve]) await device.close();
+  for (const device of [ann, bob, cem, dan, eve]) await device.close({ discard: true });
   packFolder(folder, join(into, 'board.gz'));
   writeFileSync(join(into, 'board.json'), `${JSON.stringify({ writtenAt: Date.now() })}\n`);
 }

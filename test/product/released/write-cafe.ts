@@ -37,7 +37,7 @@ async function writeExpired(folder: string): Promise<void> {
   const node = await startCafe(folder, cafe, { keptMs });
   const early = await node.device(cafe, 'ann');
   const [tea, cake] = [early.bar.mutate.sell({ id: 'tea', count: 2 }), early.bar.mutate.sell({ id: 'cake', count: 3 })];
-  await early.bar.mutate.sellLast('pie').until('committed');
+  await early.bar.mutate.sellLast('pie').until('decided');
   await early.close();
   writeFileSync(join(folder, 'sales.json'), JSON.stringify({ tea: tea.id, cake: cake.id } satisfies SaleIds));
   copyData(join(folder, 'ann'), join(folder, 'ann-copy'));
@@ -53,9 +53,9 @@ async function writeExpired(folder: string): Promise<void> {
   rmSync(join(folder, 'bob-sent'), { recursive: true });
 
   const ann = await node.device(cafe, 'ann');
-  await ann.bar.receipt(tea.id)?.undo().until('committed');
+  await ann.bar.receipt(tea.id)?.undo().until('decided');
   // The server leaves a space alone if its commits take little room.
-  for (let sold = 0; sold < 60; sold++) await ann.bar.mutate.sell({ id: 'coffee', count: 1 }).until('committed');
+  for (let sold = 0; sold < 60; sold++) await ann.bar.mutate.sell({ id: 'coffee', count: 1 }).until('decided');
   await ann.close();
   await sleep(2 * keptMs);
   await node.admin('compact');
@@ -72,7 +72,7 @@ async function writeHeld(folder: string): Promise<void> {
   const [data, backup] = [join(folder, 'node'), join(folder, 'node.backup')];
   const first = await startCafe(folder);
   const early = await first.device(cafe, 'ann');
-  await early.bar.mutate.order('early').until('committed');
+  await early.bar.mutate.order('early').until('decided');
   for (const one of [early, first]) await one.close();
   await oxbow('backup', '--data', data, '--to', backup);
 
@@ -81,7 +81,7 @@ async function writeHeld(folder: string): Promise<void> {
   const [worker, queue] = [await startWorker(printer), await printer.replica.open(QUEUE)];
   for (const user of ['ann', 'bob']) {
     const guest = await lost.device(cafe, user);
-    await guest.bar.mutate.order(user).until('committed');
+    await guest.bar.mutate.order(user).until('decided');
     await until(() => queue.read((tx) => tx.oxbowJob.all().length === 0));
     await guest.close();
   }
@@ -111,14 +111,14 @@ async function writeMigrated(folder: string): Promise<void> {
   for (const space of ['cafe/bar', 'cafe/garden', 'cafe/roof']) {
     const { mutate } = await cook.replica.open(space);
     mutate.add({ id: 'salad', title: 'Salad', labels: 'cold,vegan' });
-    await mutate.add({ id: 'soup', title: 'Soup', labels: 'hot, spicy' }).until('committed');
+    await mutate.add({ id: 'soup', title: 'Soup', labels: 'hot, spicy' }).until('decided');
   }
   for (const one of [cook, first]) await one.close();
   rmSync(join(folder, 'cook'), { recursive: true });
 
   const faulty = await startCafe(folder, menus.faulty);
   const ann = await faulty.device(menus.faulty, 'ann');
-  await ann.bar.mutate.rename({ id: 'salad', title: 'Green salad' }).until('committed');
+  await ann.bar.mutate.rename({ id: 'salad', title: 'Green salad' }).until('decided');
   await until(() => faulty.events.includes('row-not-migrated'));
   ann.replica.goOffline();
   await ann.bar.mutate.rename({ id: 'salad', title: 'Side salad' }).until('saved');
@@ -126,8 +126,8 @@ async function writeMigrated(folder: string): Promise<void> {
 
   const third = await startCafe(folder, menus.third);
   const bob = await openReplica({ app: menus.third, storage: memory(), sync: [server(third.urls, { token: 'bob' })] });
-  await (await bob.open('cafe/garden')).mutate.rename({ id: 'salad', title: 'Garden salad' }).until('committed');
-  for (const one of [bob, third]) await one.close();
+  await (await bob.open('cafe/garden')).mutate.rename({ id: 'salad', title: 'Garden salad' }).until('decided');
+  for (const one of [bob, third]) await one.close({ discard: true });
 }
 
 /**
@@ -144,14 +144,14 @@ async function writeMirror(folder: string): Promise<void> {
     const backend = await node.device(cafe, 'backend');
     const { mutate } = backend.bar;
     const mirror = startMirror(backend, pool);
-    for (const id of ['cake', 'coffee', 'juice', 'pie', 'tea']) await mutate.sell({ id, count: 1 }).until('committed');
+    for (const id of ['cake', 'coffee', 'juice', 'pie', 'tea']) await mutate.sell({ id, count: 1 }).until('decided');
     await until(async () => (await salesIn(pool)).length === 5);
     await mirror.close();
 
     await pool.query("update sales set label = 'Cheesecake' where id = 'cake'; delete from sales where id = 'pie'");
     mutate.sell({ id: 'tea', count: 1 });
     mutate.cancel('juice');
-    await mutate.sell({ id: 'water', count: 1 }).until('committed');
+    await mutate.sell({ id: 'water', count: 1 }).until('decided');
     for (const one of [backend, node]) await one.close();
     rmSync(join(folder, 'backend'), { recursive: true });
     writeFileSync(join(folder, 'dump.sql'), dumpOf(postgres.url));

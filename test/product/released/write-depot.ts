@@ -22,19 +22,19 @@ export async function writeDepot(temporary: string, into: string): Promise<void>
 
   const first = await startCafe(folder, depots.inEuros);
   const early = await first.device(depots.inEuros, 'bob-early');
-  await early.bar.mutate.stock({ id: 'crane', title: 'Crane', price: 5_000, parts: [] }).until('committed');
+  await early.bar.mutate.stock({ id: 'crane', title: 'Crane', price: 5_000, parts: [] }).until('decided');
   for (const one of [early, first]) await one.close();
 
   const newer = await startCafe(folder, depots.shelved);
   const bob = await newer.device(depots.shelved, 'bob');
   const parts = [{ name: 'lid', count: 2 }];
-  await bob.bar.mutate.stock({ id: 'box', title: 'Box', price: 300, shelf: 'B2', parts }).until('committed');
+  await bob.bar.mutate.stock({ id: 'box', title: 'Box', price: 300, shelf: 'B2', parts }).until('decided');
   for (const one of [bob, newer]) await one.close();
   for (const store of ['bob-early', 'bob']) rmSync(join(folder, store), { recursive: true });
 
   const older = await startCafe(folder, depots.faulty);
   const ann = await older.device(depots.faulty, 'ann');
-  await ann.bar.mutate.rename({ id: 'box', title: 'Red box' }).until('committed');
+  await ann.bar.mutate.rename({ id: 'box', title: 'Red box' }).until('decided');
   ann.replica.goOffline();
   ann.bar.mutate.rename({ id: 'crane', title: 'Tall crane' });
   await ann.bar.mutate.rename({ id: 'box', title: 'Blue box' }).until('saved');

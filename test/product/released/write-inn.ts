@@ -41,7 +41,7 @@ async function writeOutdatedUndo(node: Cafe, ann: Guest): Promise<void> {
   bob.replica.goOffline();
   await bob.bar.mutate.book({ room: 'blue', guest: 'bob' }).undo().until('saved');
   await bob.close();
-  await ann.bar.mutate.book({ room: 'blue', guest: 'ann' }).until('committed');
+  await ann.bar.mutate.book({ room: 'blue', guest: 'ann' }).until('decided');
 }
 
 /** Cem was refused the blue room, and has retried with the green one while offline. */
@@ -49,7 +49,7 @@ async function writeRetry(node: Cafe): Promise<void> {
   const cem = await node.device(inn, 'cem', { offline: true });
   const refused = cem.bar.mutate.insist({ room: 'blue', guest: 'cem' });
   cem.replica.goOnline();
-  await refused.until('committed');
+  await refused.until('decided');
   cem.replica.goOffline();
   const [conflict] = cem.bar.conflicts;
   if (conflict?.name !== 'insist') throw new Error('Cem has no conflict.');
@@ -59,7 +59,7 @@ async function writeRetry(node: Cafe): Promise<void> {
 
 /** Dan has a pending booking in the annex, which was deleted afterwards. */
 async function writeDeletion(node: Cafe, ann: Guest): Promise<void> {
-  await (await ann.replica.open('annex')).mutate.book({ room: 'attic', guest: 'ann' }).until('committed');
+  await (await ann.replica.open('annex')).mutate.book({ room: 'attic', guest: 'ann' }).until('decided');
   const dan = await node.device(inn, 'dan');
   const annex = await dan.replica.open('annex');
   await annex.read(() => undefined);

@@ -19,7 +19,7 @@ export async function writeKiosk(temporary: string, into: string): Promise<void>
   const first = await startCafe(folder, kiosks.inEuros);
   const early = await first.device(kiosks.inEuros, 'bob-early');
   early.bar.mutate.stock({ id: 'gum', title: 'Gum', price: 2 });
-  await early.bar.mutate.stock({ id: 'map', title: 'Map', price: 0 }).until('committed');
+  await early.bar.mutate.stock({ id: 'map', title: 'Map', price: 0 }).until('decided');
   for (const one of [early, first]) await one.close();
   rmSync(join(folder, 'bob-early'), { recursive: true });
 
@@ -41,12 +41,12 @@ export async function writeKiosk(temporary: string, into: string): Promise<void>
 async function writeStaleUndo(node: Cafe): Promise<void> {
   const ann = await node.device(kiosks.faulty, 'ann');
   const bob = await node.device(kiosks.faulty, 'bob');
-  await ann.bar.mutate.rename({ id: 'gum', title: 'Plain gum' }).until('committed');
+  await ann.bar.mutate.rename({ id: 'gum', title: 'Plain gum' }).until('decided');
   ann.replica.goOffline();
   const undo = ann.bar.mutate.remove('gum').undo();
-  await bob.bar.mutate.rename({ id: 'gum', title: 'Mint gum' }).until('committed');
+  await bob.bar.mutate.rename({ id: 'gum', title: 'Mint gum' }).until('decided');
   ann.replica.goOnline();
-  await undo.until('committed');
+  await undo.until('decided');
   await until(() => ann.bar.conflicts.length === 1);
 
   bob.replica.goOffline();
@@ -61,5 +61,5 @@ async function writeOwnedStore(node: Cafe, store: string): Promise<void> {
   await cem.bar.mutate.stock({ id: 'pen', title: 'Pen', price: 150 }).until('saved');
   await cem.close();
   const anonymous = await openReplica({ app: kiosks.faulty, user: null, storage: file(store), fallbackToMemory: false });
-  await anonymous.close();
+  await anonymous.close({ discard: true });
 }

@@ -26,10 +26,10 @@ export async function writeLab(folder: string, into: string): Promise<void> {
 async function writePages(folder: string): Promise<void> {
   const node = await startLab(folder);
   const bob = await openDevice(folder, node.urls, 'bob');
-  for (let from = 0; from < SAMPLES; from += 20) await bob.bench.mutate.take({ from, count: 20 }).until('committed');
+  for (let from = 0; from < SAMPLES; from += 20) await bob.bench.mutate.take({ from, count: 20 }).until('decided');
   const ann = await openDevice(folder, node.urls, 'ann');
   await until(() => ann.bench.health.csn === bob.bench.health.csn);
-  await ann.bench.mutate.discard(0).until('committed');
+  await ann.bench.mutate.discard(0).until('decided');
   ann.replica.goOffline();
   await ann.bench.mutate.discard(1).until('saved');
   for (const one of [ann, bob, node]) await one.close();
@@ -45,15 +45,15 @@ async function writeRecovery(folder: string): Promise<void> {
   const [data, backup] = [join(folder, 'node'), join(folder, 'node.backup')];
   const first = await startLab(folder);
   const early = await openDevice(folder, first.urls, 'ann');
-  await early.bench.mutate.announce('backed up').until('committed');
+  await early.bench.mutate.announce('backed up').until('decided');
   for (const one of [early, first]) await one.close();
   await oxbow('backup', '--data', data, '--to', backup);
 
   const lost = await startLab(folder);
   const users = ['ann', 'bob', 'cem'];
   const devices = await Promise.all(users.map((user) => openDevice(folder, lost.urls, user)));
-  for (const [at, { bench }] of devices.entries()) await bench.mutate.note(`${users[at]} 1`).until('committed');
-  for (const [at, { bench }] of devices.entries()) await bench.mutate.announce(`${users[at]} 2`).until('committed');
+  for (const [at, { bench }] of devices.entries()) await bench.mutate.note(`${users[at]} 1`).until('decided');
+  for (const [at, { bench }] of devices.entries()) await bench.mutate.announce(`${users[at]} 2`).until('decided');
   for (const one of [...devices, lost]) await one.close();
   rmSync(data, { recursive: true });
   await oxbow('restore', '--recover', '--from', backup, '--data', data);
@@ -71,10 +71,10 @@ async function writePeers(folder: string): Promise<void> {
   const node = await startLab(folder, { withPeers: true });
   const wires = new Wires();
   const [ann, bob] = [await openDevice(folder, node.urls, 'ann', { wires }), await openDevice(folder, node.urls, 'bob', { wires })];
-  await ann.bench.mutate.note('seen by both').until('committed');
+  await ann.bench.mutate.note('seen by both').until('decided');
   await until(() => [ann, bob].every(({ replica, journal }) => replica.peers.isCertified && journal('committed').length === 1));
   await bob.close();
-  await ann.bench.mutate.note('missed by bob').until('committed');
+  await ann.bench.mutate.note('missed by bob').until('decided');
   // Nothing tells an app that the signature has arrived, or that it was saved after the link ended.
   await sleep(3_000);
   await node.close();

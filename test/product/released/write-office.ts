@@ -64,14 +64,14 @@ async function writePostgres(folder: string, into: string): Promise<OfficeFacts>
     await notes.read(() => undefined);
     ann.goOffline();
     await notes.mutate.write({ id: 'ann', photo: null, day: DAY }).until('saved');
-    for (const one of [ann, node]) await one.close();
+    for (const one of [ann, node]) await one.close({ discard: true });
 
     const bankNode = await startOnDatabase(postgres.url, 'accounts', ACCOUNTS_SERVER);
     const bank = await openReplica({
       app: accounts, storage: memory(), sync: [server(bankNode.urls, { token: 'dev:ann' })],
     });
     writeFileSync(join(folder, 'earned-at'), String(await fill(bank)));
-    for (const one of [bank, bankNode]) await one.close();
+    for (const one of [bank, bankNode]) await one.close({ discard: true });
 
     writeFileSync(join(folder, 'dump.sql'), dumpOf(postgres.url));
     packFolder(folder, join(into, 'postgres.gz'));
@@ -93,15 +93,15 @@ async function fillOffice(urls: readonly string[], hasFiles: boolean): Promise<O
   const ann = await signIn(urls, 'ann');
   const notes = await ann.open(NOTES);
   const photo = hasFiles ? await files(notes).add(photoOf('stored')) : null;
-  await notes.mutate.write({ id: 'stored', photo, day: DAY }).until('committed');
+  await notes.mutate.write({ id: 'stored', photo, day: DAY }).until('decided');
   if (photo !== null) await files(notes).stored(photo);
   const feedCsn = await followUpTo(backend, await notes.read(() => notes.summary().csn));
-  await notes.mutate.write({ id: 'unfed', photo: null, day: DAY }).until('committed');
+  await notes.mutate.write({ id: 'unfed', photo: null, day: DAY }).until('decided');
 
   await failOnce(backend, 'given-up', 1);
   await failOnce(backend, 'tried', 20);
-  await notes.mutate.mail({ to: 'waiting' }).until('committed');
-  await ann.close();
+  await notes.mutate.mail({ to: 'waiting' }).until('decided');
+  await ann.close({ discard: true });
   const jobKeys = await (await backend.open(JOBS)).read((tx) =>
     // reason: each job of this app has these arguments.
     Object.fromEntries(tx.oxbowJobArgs.all().map(({ key, args }) => [(args as { to: string }).to, key])));
@@ -115,7 +115,7 @@ async function fillOffice(urls: readonly string[], hasFiles: boolean): Promise<O
     }).catch(failed);
   });
   backend.goOffline();
-  await backend.close();
+  await backend.close({ discard: true });
   return { jobKeys, lockToken, feedCsn };
 }
 

@@ -27,7 +27,7 @@ export async function writeShop(folder: string, into: string): Promise<void> {
     const node = await startNode(join(folder, 'shop', 'node'), {}, undefined, SHOP_SERVER);
     const replica = await signIn(node.urls);
     const north = await replica.open('shop/north');
-    for (const id of ['copied', 'cancelled']) await north.mutate.order({ id, product: 1 }).until('committed');
+    for (const id of ['copied', 'cancelled']) await north.mutate.order({ id, product: 1 }).until('decided');
 
     const stop = new AbortController();
     const running = mirror(replica, pool, { ...SHOP_MIRROR, signal: stop.signal });
@@ -43,8 +43,8 @@ export async function writeShop(folder: string, into: string): Promise<void> {
       delete from products where id = 3;
       insert into products values (4, 'north', 'file');`);
     north.mutate.cancel('cancelled');
-    await north.mutate.order({ id: 'late', product: 4 }).until('committed');
-    for (const one of [replica, node]) await one.close();
+    await north.mutate.order({ id: 'late', product: 4 }).until('decided');
+    for (const one of [replica, node]) await one.close({ discard: true });
     writeFileSync(join(folder, 'shop', 'dump.sql'), dumpOf(postgres.url));
     packFolder(join(folder, 'shop'), join(into, 'shop.gz'));
   } finally {

@@ -22,17 +22,17 @@ export async function writeWiki(folder: string, into: string): Promise<void> {
   const node = await startNode(data, {}, undefined, WIKI_SERVER);
   const ann = await signIn(node.urls, 'ann');
   const founded = foundWorkspace(await ann.open(homeSpace('ann')), { name: 'Garden', memberName: 'Ann' });
-  await founded.receipt.until('committed');
+  await founded.receipt.until('decided');
   const workspace = founded.id;
   const members = await ann.open(workspaceSpace(workspace));
   await synced(members);
   const [used, open] = [createInvitation(members, 'member'), createInvitation(members, 'viewer')];
-  await open.receipt.until('committed');
+  await open.receipt.until('decided');
   const annsPages = await ann.open(workspaceSpace(workspace, 'pages'));
   await fill(annsPages);
 
   const bob = await signIn(node.urls, 'bob', { storage: file(store) });
-  await acceptInvitation(await bob.open(homeSpace('bob')), { code: used.code, memberName: 'Bob' }).receipt.until('committed');
+  await acceptInvitation(await bob.open(homeSpace('bob')), { code: used.code, memberName: 'Bob' }).receipt.until('decided');
   const bobsPages = await bob.open(workspaceSpace(workspace, 'pages'));
   await synced(bobsPages);
   bob.goOffline();
@@ -42,7 +42,7 @@ export async function writeWiki(folder: string, into: string): Promise<void> {
   await editRich(annsPages, (view) => view.dispatch(view.state.tr.insertText('first ', rangeOf(view, 'Dig')[0])));
   await synced(annsPages);
   const onServer = shownBy(annsPages);
-  for (const one of [ann, bob, node]) await one.close();
+  for (const one of [ann, bob, node]) await one.close({ discard: true });
   packFolder(join(folder, 'wiki'), join(into, 'wiki.gz'));
 
   const facts: WikiFacts = {
@@ -127,6 +127,6 @@ async function merge(data: string, store: string, workspace: string): Promise<Wi
   const pages = await bob.open(workspaceSpace(workspace, 'pages'));
   await synced(pages);
   const merged = shownBy(pages);
-  for (const one of [bob, server]) await one.close();
+  for (const one of [bob, server]) await one.close({ discard: true });
   return merged;
 }

@@ -30,23 +30,23 @@ export async function writeYard(folder: string, into: string): Promise<void> {
   await orderOffline(bob);
   const orders = await ordersOn(bob);
   writeFileSync(join(folder, 'yard', 'bob.oxbow'), await bob.exportUnsynced());
-  for (const one of [ann, bob, node]) await one.close();
+  for (const one of [ann, bob, node]) await one.close({ discard: true });
   packFolder(join(folder, 'yard'), join(into, 'yard.gz'));
 
   const later = await startNode(data, {}, undefined, YARD_SERVER);
   const returned = await signIn(later.urls, 'bob', { storage: file(store) });
   const facts: YardFacts = { images, orders, jobKeys: (await sendOrders(returned)).jobKeys };
-  for (const one of [returned, later]) await one.close();
+  for (const one of [returned, later]) await one.close({ discard: true });
   writeFileSync(join(into, 'yard.json'), `${JSON.stringify(facts, null, 1)}\n`);
 }
 
 async function addImages(replica: Yard): Promise<YardFacts['images']> {
   const [archive, manual] = [await replica.open(ARCHIVE), await replica.open(MANUAL)];
   const images = { archive: await files(archive).add(imageOf(ARCHIVE)), manual: await files(manual).add(imageOf(MANUAL)) };
-  await archive.mutate.order({ what: images.archive }).until('committed');
+  await archive.mutate.order({ what: images.archive }).until('decided');
   const page = openText(manual, 'write', 'page');
   page.splice(0, 0, pageWith(images.manual));
-  await page.flush()?.until('committed');
+  await page.flush()?.until('decided');
   page.close();
   await files(archive).stored(images.archive);
   await files(manual).stored(images.manual);

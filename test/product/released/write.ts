@@ -59,9 +59,9 @@ async function writeAs(name: string, author: Steps, urls: readonly string[]): Pr
     const id = `dan-${name}-${hour}`;
     await team.mutate.book({
       id, room: name, hour, title: 'booked by dan', day: new Date('2026-11-30'), guests: new Set(), orElse: [],
-    }).until('committed');
+    }).until('decided');
   }
-  await other.close();
+  await other.close({ discard: true });
   await author.clash();
   await author.writeOffline();
 }
@@ -119,7 +119,7 @@ async function writeCluster(): Promise<void> {
     app, storage: memory(), sync: [server(nodes.urls, { token: 'dev:eve' })],
   });
   await writeAs('eve', await Author.open('eve', eve), nodes.urls);
-  await eve.close();
+  await eve.close({ discard: true });
   await nodes.close();
   packFolder(data, join(into, 'cluster.gz'));
 }

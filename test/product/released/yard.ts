@@ -6,6 +6,7 @@ import { files } from '@oxbow/sdk/files';
 import * as sdk from '@oxbow/sdk/node';
 import { keepOffline } from '@oxbow/sdk/offline';
 import * as text from '@oxbow/sdk/text';
+import { decided } from './decided.js';
 import { yard, type Order } from './yard-app.js';
 
 /** The parts of today's SDK that the `client.mjs` of a released build has, too. */
@@ -72,7 +73,7 @@ export async function ordersOn(replica: Yard): Promise<Order[]> {
 export async function sendOrders(replica: Yard): Promise<Pick<YardFacts, 'orders' | 'jobKeys'>> {
   const sites = await Promise.all(SITES.map((name) => replica.open(name)));
   replica.goOnline();
-  for (const { receipt } of sites.flatMap((site) => site.pending())) await receipt?.until('committed');
+  for (const { receipt } of sites.flatMap((site) => site.pending())) if (receipt) await decided(receipt);
   return replica.read([...SITES, 'jobs/calls'], (tx) => ({
     orders: SITES.flatMap((site) => tx.in(site).order.all()),
     jobKeys: tx.in('jobs/calls').oxbowJob.all().map(({ key }) => key),

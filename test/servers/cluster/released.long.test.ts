@@ -50,7 +50,7 @@ test('a partitioned cluster of the last release is updated node by node, and old
           for (const space of spaces) tx.in(space).booking.put(row);
         })).toMatchObject({ kind: 'applied' });
       } finally {
-        await replica.close();
+        await replica.close({ discard: true });
       }
     }
   };
@@ -91,7 +91,7 @@ test('a partitioned cluster of the last release is updated node by node, and old
         await expect.poll(() => rowsOf(opened, 'committed').length, WAIT).toBe(hour);
       }
     } finally {
-      await reader.close();
+      await reader.close({ discard: true });
     }
     await expect.poll(async () =>
       new Set(await Promise.all(nodes.numbers.map((node) => stateDigest(nodes, node, folder)))).size, WAIT).toBe(1);

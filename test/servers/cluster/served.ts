@@ -137,7 +137,7 @@ export class Served {
     const spaces = await Promise.all(spaceNames.map((space) => replica.open(space)));
     return {
       append: async (value) => {
-        const sent = spaces.map((space) => space.mutate.append({ id: 'x', value }).until('committed'));
+        const sent = spaces.map((space) => space.mutate.append({ id: 'x', value }).until('decided'));
         const refused = (await Promise.all(sent)).find(({ kind }) => kind !== 'applied');
         if (refused !== undefined) throw new Error(`'${value}' ended as ${refused.kind}`);
       },
@@ -160,7 +160,7 @@ export class Served {
   /** Kills the server, closes the clients and deletes the data. */
   async end(): Promise<void> {
     await this.stop('SIGKILL');
-    await Promise.all(this.#replicas.map((replica) => replica.close()));
+    await Promise.all(this.#replicas.map((replica) => replica.close({ discard: true })));
     rmSync(this.folder, { recursive: true, force: true });
   }
 }

@@ -30,7 +30,7 @@ interface Client {
 async function openClient(name: string, urls: readonly string[]): Promise<Client> {
   const sync = [server(urls, { token: `dev:${name}`, preferFirst: true })];
   const replica = await openReplica({ app, storage: memory(), sync });
-  onTestFinished(() => replica.close());
+  onTestFinished(() => replica.close({ discard: true }));
   const ids = Array.from({ length: SPACES }, (_, i) => `${name}/${i}`);
   const spaces = await Promise.all(ids.map((id) => replica.open(id)));
   return {

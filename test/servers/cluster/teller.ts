@@ -112,14 +112,14 @@ export class Teller {
     const to = [this.#random.pick(others), ...(this.#random.chance(0.3) ? others : [])].filter((id, at, all) => all.indexOf(id) === at);
     if (this.#random.chance(0.5)) {
       const euros = this.#random.int(1, 10);
-      const outcome = await home.mutate.give({ to, euros }).until('committed');
+      const outcome = await home.mutate.give({ to, euros }).until('decided');
       if (outcome.kind === 'applied') this.#books.gave(home.id, to, euros);
     } else {
       const operation = this.#books.appends.asked(this.name, value);
       const [first = home.id, ...rest] = to;
       // Some updates only read another account, and others only read their home.
       const args = this.#random.chance(0.5) ? { to: [home.id, ...rest], from: [first] } : { to, from: [home.id] };
-      const outcome = await home.mutate.append({ ...args, list: this.#list, value }).until('committed');
+      const outcome = await home.mutate.append({ ...args, list: this.#list, value }).until('decided');
       if (outcome.kind !== 'applied') throw new Error(`${value} ended as ${outcome.kind}`);
       operation.answered('committed');
     }
@@ -173,7 +173,7 @@ export class Teller {
   }
 
   async close(): Promise<void> {
-    await this.#replica.close();
+    await this.#replica.close({ discard: true });
   }
 }
 

@@ -66,7 +66,7 @@ async function cluster(flags: readonly string[]) {
         app: appOf(version), user, dev: false, storage: memory(), onReport: () => undefined,
         sync: [server(nodes.urls, { token: `dev:${user}` })],
       });
-      onTestFinished(() => replica.close());
+      onTestFinished(() => replica.close({ discard: true }));
       return replica;
     },
     linesOf: (event: string): unknown[] => nodes.logs.flatMap((log) => log.split('\n'))
@@ -79,11 +79,11 @@ describe.runIf(process.platform === 'linux')('three nodes with a sixth of a core
   test('commit slow updates, reject an endless one once, and name both in the log', async () => {
     const { nodes, throttle, device, linesOf } = await cluster([]);
     const { mutate } = await (await device('ann')).open('team');
-    await mutate.fill(1).until('committed');
+    await mutate.fill(1).until('decided');
     const leader = await nodes.mustLeader();
     throttle();
     const receipts = [500, 500, 3_600_000].map((ms) => mutate.plan({ ms, spaces: [] }));
-    expect(await Promise.all(receipts.map((receipt) => receipt.until('committed'))))
+    expect(await Promise.all(receipts.map((receipt) => receipt.until('decided'))))
       .toMatchObject([{ kind: 'applied' }, { kind: 'applied' }, { code: 'limit-exceeded' }]);
     const named = { name: 'plan', space: 'team', user: 'ann' };
     await expect.poll(() => linesOf('app-code-stopped'), PATIENT).toMatchObject([named]);
@@ -99,7 +99,7 @@ describe.runIf(process.platform === 'linux')('three nodes with a sixth of a core
     const spaces = ['one', 'two', 'three', 'four', 'five', 'six'];
     const [home] = await Promise.all(spaces.map(async (name) => {
       const space = await ann.open(name);
-      await space.mutate.fill(1).until('committed');
+      await space.mutate.fill(1).until('decided');
       return space;
     }));
     throttle();
@@ -109,18 +109,18 @@ describe.runIf(process.platform === 'linux')('three nodes with a sixth of a core
   test('migrate a large space once, and serve another one meanwhile', async () => {
     const { throttle, deploy, device, linesOf } = await cluster(['--migrate-at-once']);
     const old = await device('ann');
-    await (await old.open('large')).mutate.fill(ROWS).until('committed');
-    await old.close();
+    await (await old.open('large')).mutate.fill(ROWS).until('decided');
+    await old.close({ discard: true });
     await deploy(2);
     const [ann, bob] = await Promise.all([device('ann', 2), device('bob', 2)]);
     const small = await bob.open('small');
-    await small.mutate.fill(1).until('committed');
+    await small.mutate.fill(1).until('decided');
     throttle();
 
     const large = await ann.open('large');
-    const written = large.mutate.fill(1).until('committed');
+    const written = large.mutate.fill(1).until('decided');
     let commitsMeanwhile = 0;
-    for (; linesOf('space-migrated').length === 0; commitsMeanwhile++) await small.mutate.fill(1).until('committed');
+    for (; linesOf('space-migrated').length === 0; commitsMeanwhile++) await small.mutate.fill(1).until('decided');
     expect(await written).toEqual({ kind: 'applied' });
     expect(commitsMeanwhile).toBeGreaterThan(3);
     const versions = await large.read((tx) => tx.item.all().map(({ version }) => version), { timeoutMs: PATIENT.timeout });

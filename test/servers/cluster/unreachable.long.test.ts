@@ -62,7 +62,7 @@ test.each([
         peers({ connection, keys: keysFile(join(folder, user)) }),
       ],
     });
-    onTestFinished(() => replica.close());
+    onTestFinished(() => replica.close({ discard: true }));
     const spaces = await Promise.all(SPACES.map((name) => replica.open(name)));
     return {
       replica,
@@ -72,7 +72,7 @@ test.each([
     };
   };
   const [ann, bob] = [await open('ann'), await open('bob')];
-  await Promise.all(ann.write('first').map((receipt) => receipt.until('committed')));
+  await Promise.all(ann.write('first').map((receipt) => receipt.until('decided')));
   await expect.poll(() => bob.sees('first'), WAIT).toBe(true);
   await Promise.all([ann.replica.peers.prepare(), bob.replica.peers.prepare()]);
   await expect.poll(() => ann.replica.peers.list.map(({ spaces }) => spaces.length), WAIT).toEqual([3]);

@@ -47,10 +47,10 @@ async function work(
   for (let i = 0; !isOver(); i++) {
     const id = `${name}${String(i).padStart(4, '0')}`;
     const outcomes = [
-      await space.mutate.add({ id, title: 'new' }).until('committed'),
-      await space.mutate.rename({ id, title: `task ${i}` }).until('committed'),
+      await space.mutate.add({ id, title: 'new' }).until('decided'),
+      await space.mutate.rename({ id, title: `task ${i}` }).until('decided'),
     ];
-    if (i % 2 === 0) outcomes.push(await space.mutate.finish({ id, done: true }).until('committed'));
+    if (i % 2 === 0) outcomes.push(await space.mutate.finish({ id, done: true }).until('decided'));
     for (const { kind } of outcomes) if (kind !== 'applied') throw new Error(`${id}: ${kind}`);
     done.set(id, i % 2 === 0);
     await sleep(PAUSE_MS);
@@ -100,9 +100,9 @@ it('a cluster is upgraded node by node while old clients write: no update fails,
       await until('they hold the same', () => JSON.stringify(committed(who)) === JSON.stringify(rows));
       expect(who.space.conflicts).toEqual([]);
       expect(who.reports).toEqual(['app-outdated']);
-      await who.replica.close();
+      await who.replica.close({ discard: true });
     }
-    await late.replica.close();
+    await late.replica.close({ discard: true });
     await until('all nodes hold the same', async () => {
       const digests = await Promise.all(nodes.numbers.map((node) => stateDigest(nodes, node, folder)));
       return new Set(digests).size === 1;

@@ -47,7 +47,7 @@ export class Writer {
     const value = `${this.name}${++this.#count}`;
     const { space, id, key } = this.#place;
     const operation = this.#history.asked(this.name, { kind: 'append', key, value });
-    const outcome = await space.mutate.append({ id, value }).until('committed');
+    const outcome = await space.mutate.append({ id, value }).until('decided');
     if (outcome.kind !== 'applied') throw new Error(`${value} ended as ${outcome.kind}`);
     operation.answered('ok');
     this.committed.push(value);
@@ -83,6 +83,6 @@ export class Writer {
   }
 
   async close(): Promise<void> {
-    await this.#replica.close();
+    await this.#replica.close({ discard: true });
   }
 }

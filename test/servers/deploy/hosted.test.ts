@@ -21,7 +21,7 @@ test('a server takes its secrets from the environment, and shows strangers only 
   onTestFinished(async () => void await end('SIGTERM'));
   const token = await new SignJWT({ sub: 'ann', spaces: ['home'] }).setProtectedHeader({ alg: 'HS256' }).sign(Buffer.from(JWT_SECRET));
   const ann = await openReplica({ app, user: 'ann', storage: memory(), sync: [server(url, { token })] });
-  onTestFinished(() => ann.close());
+  onTestFinished(() => ann.close({ discard: true }));
   expect(await (await ann.open('home')).mutate.put({ id: 'a', text: '' }).until('committed')).toEqual({ kind: 'applied' });
 
   const statusesFor = (bearer: string) => Promise.all(['/livez', '/metrics', '/cluster/status'].map(async (path) =>

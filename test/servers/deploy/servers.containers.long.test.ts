@@ -163,10 +163,10 @@ async function commitThrough({ address }: Container, id: string): Promise<string
   const replica = await openReplica({ app, storage: memory(), sync: [server(`ws://${address}:8787/sync`, { token })] });
   try {
     const team = await replica.open('team');
-    await team.mutate.put({ id, text: '' }).until('committed');
+    await team.mutate.put({ id, text: '' }).until('decided');
     return team.query((tx) => tx.item.all(), { view: 'committed' }).map((item) => item.id);
   } finally {
-    await replica.close();
+    await replica.close({ discard: true });
   }
 }
 

@@ -49,14 +49,14 @@ test('a restore repeats a deletion, unless it leaves out the recovery', async ()
   const job = { text: 'Bring the ladder.', photo: randomBytes(100) };
   await addJob(ann, id, job);
   await site.run('npm run backup');
-  await ann.home.mutate.deleteWorkspace({ workspace: id }).until('committed');
+  await ann.home.mutate.deleteWorkspace({ workspace: id }).until('decided');
   expect(await site.run('npm run restore')).toEqual(failure('The app is running'));
 
   async function restoreWith(line: string) {
     await running.stop();
     expect(await site.run(line)).toEqual(success('Restored '));
     running = await site.start();
-    await ann.home.mutate.dismissNotice({ workspace: 'none' }).until('committed');
+    await ann.home.mutate.dismissNotice({ workspace: 'none' }).until('decided');
     const phone = await site.device(ann);
     await phone.home.read(() => undefined);
     return phone;

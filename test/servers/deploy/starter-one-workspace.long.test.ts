@@ -44,17 +44,17 @@ test('a deleted workspace comes back with its text and photo for one admin, whil
   const { id, people, team } = await found(ann, 'Archive');
   const job = { text: 'Bring the ladder.', photo: randomBytes(1_500_000) };
   await addJob(ann, id, job);
-  await team.mutate.addShift({ id: 'early', job: 'roof', hours: 2, days: ['Mon'] }).until('committed');
+  await team.mutate.addShift({ id: 'early', job: 'roof', hours: 2, days: ['Mon'] }).until('decided');
   await addMember(ann, id, ben, 'member');
   await addMember(ann, id, eve, 'admin');
   const invitation = createInvitation(people, 'admin');
   const linkSecret = randomUUID();
-  await people.mutate.createShareLink({ id: visitorId(linkSecret) }).until('committed');
+  await people.mutate.createShareLink({ id: visitorId(linkSecret) }).until('decided');
   const other = await found(olga, 'Shop');
   await site.run('npm run backup');
   const [backup = ''] = site.saved();
-  await people.mutate.removeMember({ user: eve.id }).until('committed');
-  await ann.home.mutate.deleteWorkspace({ workspace: id }).until('committed');
+  await people.mutate.removeMember({ user: eve.id }).until('decided');
+  await ann.home.mutate.deleteWorkspace({ workspace: id }).until('decided');
   await expect.poll(() => workspacesOf(ben), PATIENT).toEqual([]);
   await site.run('npm run backup');
 
@@ -73,7 +73,7 @@ test('a deleted workspace comes back with its text and photo for one admin, whil
   const restored = restoreFor('ann').finally(() => { restore.isRunning = false; });
   let written = 0;
   while (restore.isRunning) {
-    const outcome = await other.team.mutate.add({ id: `job-${written}`, title: 'Sell' }).until('committed');
+    const outcome = await other.team.mutate.add({ id: `job-${written}`, title: 'Sell' }).until('decided');
     expect(outcome.kind).toBe('applied');
     written += 1;
   }
@@ -83,7 +83,7 @@ test('a deleted workspace comes back with its text and photo for one admin, whil
 
   // The devices that had the photo could otherwise supply it.
   const copy = await copyOf(ann);
-  await ann.replica.close();
+  await ann.replica.close({ discard: true });
   const phone = await site.device(ann);
   expect(await readJob(phone, copy)).toEqual(job);
   const members = await phone.replica.open(workspaceSpace(copy));
@@ -93,7 +93,7 @@ test('a deleted workspace comes back with its text and photo for one admin, whil
   await mustBeOut(ben.replica, copy);
   await mustBeOut(await site.connect(visitorId(linkSecret), async () => `link:${copy}.${linkSecret}`), copy);
   const guest = acceptInvitation(olga.home, { code: invitation.code.replace(id, copy), memberName: 'Olga' });
-  expect(await guest.receipt.until('committed')).toMatchObject({ kind: 'rejected' });
+  expect(await guest.receipt.until('decided')).toMatchObject({ kind: 'rejected' });
 
   const copied = await phone.replica.open(teamSpace(copy));
   expect(copied.query((tx) => tx.shift.has('early'))).toBe(true);
@@ -105,7 +105,7 @@ test('a deleted workspace comes back with its text and photo for one admin, whil
   expect(await restoreFor('ann')).toEqual(success(`was made before. "Archive (restored)" has the ID ${copy}`));
   expect(await readJob(await site.device(ben), copy)).toEqual({ ...job, text: 'Bring the long ladder.' });
 
-  await phone.home.mutate.deleteWorkspace({ workspace: copy }).until('committed');
+  await phone.home.mutate.deleteWorkspace({ workspace: copy }).until('decided');
   expect(await restoreFor('ann')).toEqual(success('can open it'));
   expect(await readJob(phone, await copyOf(phone))).toEqual(job);
 }, TEST_MS);
@@ -125,14 +125,14 @@ test('an admin gets no copy after losing their role or their account, and the or
   const [backup] = site.saved();
   const restoreFor = (name: string) => site.run(`npm run admin restore-workspace ${backup} ${id} ${name}@example.com`);
 
-  await people.mutate.setRole({ user: ben.id, role: 'member' }).until('committed');
+  await people.mutate.setRole({ user: ben.id, role: 'member' }).until('decided');
   expect(await restoreFor('ben')).toEqual(failure('has since stopped being its admin'));
   expect((await site.deleteAccount(cid)).status).toBe(200);
   expect(await restoreFor('cid')).toEqual(failure('There is no account'));
   await site.signUp('Cid');
   expect(await restoreFor('cid')).toEqual(failure('was not its admin'));
 
-  await team.mutate.remove({ id: 'roof' }).until('committed');
+  await team.mutate.remove({ id: 'roof' }).until('decided');
   await site.run('npm run backup');
   fs.rmSync(join(site.backups, 'files'), { recursive: true });
   expect(await restoreFor('ann')).toEqual({ status: 2, output: expect.stringContaining('the copy may lack them too') });
@@ -141,7 +141,7 @@ test('an admin gets no copy after losing their role or their account, and the or
   expect(await team.read((tx) => tx.job.get('roof')?.isRemoved)).toBe(true);
 
   // Now only the newer backup knows that Ben has lost his role.
-  await ann.home.mutate.deleteWorkspace({ workspace: id }).until('committed');
+  await ann.home.mutate.deleteWorkspace({ workspace: id }).until('decided');
   expect(await restoreFor('ben')).toEqual(failure('has since stopped being its admin'));
   const newer = site.saved()[1] ?? '';
   fs.truncateSync(join(site.backups, newer, 'rows.backup.gz'), 100);
@@ -159,10 +159,10 @@ test('a removal waits behind an absent teammate, whom the status names, unless t
   await addMember(ann, id, eve, 'member');
   await site.run('npm run backup');
   const bensTeam = await ben.replica.open(teamSpace(id));
-  await bensTeam.mutate.add({ id: 'till', title: 'Count the till' }).until('committed');
+  await bensTeam.mutate.add({ id: 'till', title: 'Count the till' }).until('decided');
   await expect.poll(() => team.query((tx) => tx.job.has('till')), PATIENT).toBe(true);
-  await team.mutate.add({ id: 'stock', title: 'Order stock' }).until('committed');
-  await people.mutate.removeMember({ user: eve.id }).until('committed');
+  await team.mutate.add({ id: 'stock', title: 'Order stock' }).until('decided');
+  await people.mutate.removeMember({ user: eve.id }).until('decided');
   for (const { replica } of [ann, ben, eve]) replica.goOffline();
   await running.stop();
   expect(await site.run('npm run restore')).toEqual(success("even if the admin's device has connected"));
@@ -175,9 +175,9 @@ test('a removal waits behind an absent teammate, whom the status names, unless t
   const privateWindow = await site.signIn('Ann');
   const members = await privateWindow.replica.open(workspaceSpace(id));
   expect(await members.read((tx) => tx.member.has(eve.id))).toBe(true);
-  await members.mutate.removeMember({ user: eve.id }).until('committed');
+  await members.mutate.removeMember({ user: eve.id }).until('decided');
   const newTeam = await privateWindow.replica.open(teamSpace(id));
-  await newTeam.mutate.add({ id: 'pay', title: 'New salaries' }).until('committed');
+  await newTeam.mutate.add({ id: 'pay', title: 'New salaries' }).until('decided');
   await mustBeOut((await site.device(eve)).replica, id);
 
   ben.replica.goOnline();

@@ -95,7 +95,7 @@ export async function newSite(built: string) {
   async function connect(user: string, token: () => Promise<string>) {
     const sync = [server(`ws://127.0.0.1:${port}/sync`, { token })];
     const replica = await openReplica({ app, user, storage: memory(), sync, onReport: () => undefined });
-    onTestFinished(() => replica.close());
+    onTestFinished(() => replica.close({ discard: true }));
     return replica;
   }
 
@@ -132,7 +132,7 @@ export async function addMember(admin: Device, workspace: string, guest: Device,
   const people = await admin.replica.open(workspaceSpace(workspace));
   await people.read(() => undefined);
   const { code, receipt } = createInvitation(people, role);
-  await receipt.until('committed');
+  await receipt.until('decided');
   const joined = acceptInvitation(guest.home, { code, memberName: guest.name });
   expect(await joined.receipt.until('committed')).toMatchObject({ kind: 'applied' });
 }

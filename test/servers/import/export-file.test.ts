@@ -23,7 +23,7 @@ beforeAll(async () => {
   const group = await new PageSite(tripApp()).start('group');
   const ann = await group.device('ann');
   for (const space of ['a', 'b']) {
-    await (await ann.open(space)).mutate.book({ id: 'ä😀', guest: new Date(5) }).until('committed');
+    await (await ann.open(space)).mutate.book({ id: 'ä😀', guest: new Date(5) }).until('decided');
   }
   ofGroup = await group.export();
   await group.end();

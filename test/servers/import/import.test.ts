@@ -65,7 +65,7 @@ const rooms = (count: number, guest: unknown = 'ann'): string => Array.from({ le
 
 async function groupWith(...spaces: string[]): Promise<string> {
   const ann = await group.device('ann');
-  for (const space of spaces) await (await ann.open(space)).mutate.book({ id: 'blue', guest: 'ann' }).until('committed');
+  for (const space of spaces) await (await ann.open(space)).mutate.book({ id: 'blue', guest: 'ann' }).until('decided');
   return group.export();
 }
 
@@ -76,11 +76,11 @@ it('a group can move into the space of a deleted trial, and its devices bring th
   const before = await group.device('bob', storage);
   const { mutate } = await before.open('trial');
   const ids = Array.from({ length: 10 }, (_, index) => `room ${index}`);
-  for (const id of ids) await mutate.book({ id, guest: 'bob' }).until('committed');
+  for (const id of ids) await mutate.book({ id, guest: 'bob' }).until('decided');
   const text = await group.export();
   before.goOffline();
   await mutate.book({ id: 'pending', guest: 'bob' }).until('saved');
-  await before.close();
+  await before.close({ discard: true });
 
   await expect(load(text)).rejects.toMatchObject({ code: 'space-deleted' });
   await load(text, undefined, { intoDeleted: true });
@@ -96,9 +96,9 @@ it('a device learns from the server what the primary had decided but not told, a
   const storage = memory();
   const before = await group.device('bob', storage);
   const { mutate } = await before.open('untold');
-  await mutate.book({ id: 'red', guest: 'bob' }).until('committed');
+  await mutate.book({ id: 'red', guest: 'bob' }).until('decided');
   const ann = await (await group.device('ann')).open('untold');
-  await ann.mutate.book({ id: 'pink', guest: 'ann' }).until('committed');
+  await ann.mutate.book({ id: 'pink', guest: 'ann' }).until('decided');
   group.isMute = () => true;
   ann.mutate.book({ id: 'blue', guest: 'ann' });
   await expect.poll(async () => (await group.images())[0]?.head.csn).toBe(3);
@@ -106,7 +106,7 @@ it('a device learns from the server what the primary had decided but not told, a
   await expect.poll(async () => (await group.images())[0]?.head.csn).toBe(5);
   const text = await group.export();
   await mutate.book({ id: 'white', guest: 'bob' }).until('saved');
-  await before.close();
+  await before.close({ discard: true });
 
   await load(text);
   const bob = await (await deviceOf('bob', storage)).open('untold');
@@ -168,7 +168,7 @@ it('rows keep their types from an export, and get them from the schema if an old
   const room = { id: 'a', guest: [day, day.toISOString(), NaN, undefined, new Map([[1n, new Set([-0])]])] };
   const ann = await deviceOf('ann');
   const { mutate } = await ann.open('typed');
-  await Promise.all([mutate.stay(stay).until('committed'), mutate.book(room).until('committed')]);
+  await Promise.all([mutate.stay(stay).until('decided'), mutate.book(room).until('decided')]);
   const rowsIn = (space: string) => ann.read([space], (tx) => [...tx.in(space).stay.all(), ...tx.in(space).room.all()], WAIT);
   await load(await (await operate('space/rows?name=typed')).text(), 'copied');
   expect(await rowsIn('copied')).toEqual([stay, room]);
@@ -197,7 +197,7 @@ it('rows of an older app are migrated once, and those of a newer or another app 
   const spaces = ['older', 'named', 'present'];
   expect(await reader.read(spaces, (tx) => spaces.map((space) => tx.in(space).room.all()[0]?.guest), WAIT))
     .toEqual([['ann'], ['ann'], ['ann']]);
-  await reader.close();
+  await reader.close({ discard: true });
   await serve();
 });
 

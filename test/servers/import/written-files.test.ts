@@ -106,7 +106,7 @@ beforeAll(async () => {
   reader = await deviceOf('reader');
 });
 afterAll(async () => {
-  await reader.close();
+  await reader.close({ discard: true });
   await server.close();
   rmSync(folder, { recursive: true });
 });
@@ -128,7 +128,7 @@ it('a row is either stored exactly as `put` stores it, or refused because `put` 
     secret,
   }, { requiredKeys: ['id'] }).map((row) => JSON.parse(JSON.stringify(row)));
   const local = await openReplica({ app, storage: memory(), onReport: () => undefined });
-  onTestFinished(() => local.close());
+  onTestFinished(() => local.close({ discard: true }));
   async function storedByPut(space: string, row: z.input<typeof Task>) {
     const open = await local.open(space);
     try {
@@ -281,14 +281,14 @@ it('a team keeps its ID as a workspace, and can invite with it', async () => {
     { space: homeSpace('ann'), table: 'workspace', row: workspace },
   ]);
   const [ann, ben] = await Promise.all([deviceOf('ann'), deviceOf('ben')]);
-  onTestFinished(() => ann.close());
-  onTestFinished(() => ben.close());
+  onTestFinished(() => ann.close({ discard: true }));
+  onTestFinished(() => ben.close({ discard: true }));
   const members = await ann.open(space);
   await members.read(() => undefined, WAIT);
   const { code, receipt } = createInvitation(members, 'member');
-  await receipt.until('committed');
+  await receipt.until('decided');
   const home = await ben.open(homeSpace('ben'));
-  const accept = (given: string) => acceptInvitation(home, { code: given, memberName: 'Ben' }).receipt.until('committed');
+  const accept = (given: string) => acceptInvitation(home, { code: given, memberName: 'Ben' }).receipt.until('decided');
   expect(await accept(`${code}x`)).toMatchObject({ code: 'forbidden' });
   expect(await accept(code)).toEqual({ kind: 'applied' });
   expect(await rowsIn(space, 'member')).toMatchObject([{ user: 'ann' }, { user: 'ben' }]);
@@ -358,10 +358,10 @@ it('a refused date names the format, and another refused value does not', async 
 
 it('a user who came before the import keeps their home, and an invitation adds the imported team to it', async () => {
   const [boss, early] = await Promise.all([deviceOf('boss'), deviceOf('early')]);
-  onTestFinished(() => boss.close());
-  onTestFinished(() => early.close());
+  onTestFinished(() => boss.close({ discard: true }));
+  onTestFinished(() => early.close({ discard: true }));
   const home = await early.open(homeSpace('early'));
-  await foundWorkspace(home, { name: 'Mine', memberName: 'Early' }).receipt.until('committed');
+  await foundWorkspace(home, { name: 'Mine', memberName: 'Early' }).receipt.until('decided');
   const workspace = { id: 'late', name: 'Late' };
   const lines = [
     { space: '{late}', table: 'workspace', row: workspace },
@@ -374,8 +374,8 @@ it('a user who came before the import keeps their home, and an invitation adds t
   const members = await boss.open('{late}');
   await members.read(() => undefined, WAIT);
   const { code, receipt } = createInvitation(members, 'member');
-  await receipt.until('committed');
-  await acceptInvitation(home, { code, memberName: 'Early' }).receipt.until('committed');
+  await receipt.until('decided');
+  await acceptInvitation(home, { code, memberName: 'Early' }).receipt.until('decided');
   const listed = await home.read((tx) => tx.workspace.all(), WAIT);
   expect(listed.map(({ name }) => name).toSorted()).toEqual(['Late', 'Mine']);
   expect(await rowsIn('{late}', 'member')).toMatchObject([{ role: 'admin' }, { user: 'early', role: 'admin' }]);

@@ -49,7 +49,7 @@ test.each([
         peers({ connection, keys: keysFile(join(folder, `keys-${user}`)) }),
       ],
     });
-    onTestFinished(() => replica.close());
+    onTestFinished(() => replica.close({ discard: true }));
     const spaces = await Promise.all(SPACES.map((name) => replica.open(name)));
     const totals = (view: 'tentative' | 'committed'): number[] =>
       spaces.map((space) => space.query((tx) => tx.tally.get('all')?.total ?? 0, { view }));
@@ -59,11 +59,11 @@ test.each([
   // Rows may come before the certificate, without which a device can neither give nor fetch a file.
   await expect.poll(() => certified.size, WAIT).toBe(2 * SPACES.length);
   const add = (by: number) => ann.spaces.map((space) => space.mutate.add({ by, also: [] }));
-  await Promise.all(add(1).map((receipt) => receipt.until('committed')));
+  await Promise.all(add(1).map((receipt) => receipt.until('decided')));
   await expect.poll(() => bob.totals('committed'), WAIT).toEqual([1, 1, 1]);
   // Bob misses a commit on which Ann's later updates build.
   bob.replica.goOffline();
-  await Promise.all(add(2).map((receipt) => receipt.until('committed')));
+  await Promise.all(add(2).map((receipt) => receipt.until('decided')));
   for (const node of nodes.numbers) {
     await expect.poll(() => nodes.status(node), WAIT).toMatchObject({
       state: 'ready', votersLevel: 3, ...(flags.length > 0 && { partitions: { isDivided: true, lacking: 0 } }),
@@ -76,8 +76,8 @@ test.each([
     ...add(10), ...ann.spaces.map((space) => space.mutate.add({ by: 100, also: SPACES })), ...add(1_000),
   ];
   await expect.poll(() => receipts.map(({ stage }) => stage), WAIT).toEqual(receipts.map(() => 'shared'));
-  await ann.replica.close();
-  await firstTab.replica.close();
+  await ann.replica.close({ discard: true });
+  await firstTab.replica.close({ discard: true });
   await nodes.signal(2, 'SIGKILL');
   nodes.spawn(2);
 
@@ -100,7 +100,7 @@ test.each([
   // Bob carries the same updates. His own one is committed after them.
   const last = bob.spaces.map((space) => space.mutate.add({ by: 10_000, also: [] }));
   bob.replica.goOnline();
-  await Promise.all(last.map((receipt) => receipt.until('committed')));
+  await Promise.all(last.map((receipt) => receipt.until('decided')));
   expect(bob.totals('tentative')).toEqual([11_313, 11_313, 11_313]);
   expect(bob.spaces.map((space) => space.query((tx) => tx.tally.get('all')?.by))).toEqual(SPACES.map(() => ['ann', 'bob']));
   expect(reports.filter((code) => /^ke(ep|pt)|invariant/.test(code))).toEqual([]);

@@ -40,7 +40,7 @@ async function teammate() {
     /** Returns the highest rank. */
     async commit(count: number): Promise<number> {
       for (let left = count; left > 0; left -= BATCH) {
-        await Array.from({ length: BATCH }, write).at(-1)?.until('committed');
+        await Array.from({ length: BATCH }, write).at(-1)?.until('decided');
       }
       return rank;
     },
@@ -62,7 +62,7 @@ async function device(): Promise<Device> {
   const visit = async (name: string): Promise<void> => {
     const space = await replica.open(name);
     show(space).get();
-    await space.mutate.put(taskOf('first', 1)).until('committed');
+    await space.mutate.put(taskOf('first', 1)).until('decided');
     space.close();
   };
   return {

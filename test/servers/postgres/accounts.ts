@@ -24,9 +24,9 @@ const ACCOUNTS = 6;
 export type Client = Replica<typeof app>;
 
 /** Closes what has started when the test ends, the last one first. */
-export async function forThisTest<T extends { close(): Promise<unknown> }>(starting: Promise<T>): Promise<T> {
+export async function forThisTest<T extends { close(options?: object): Promise<unknown> }>(starting: Promise<T>): Promise<T> {
   const one = await starting;
-  onTestFinished(async () => void await one.close());
+  onTestFinished(async () => void await ('goOffline' in one ? one.close({ discard: true }) : one.close()));
   return one;
 }
 

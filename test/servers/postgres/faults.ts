@@ -69,9 +69,9 @@ export const strikeInLoan = (
 
     expect(await gift.until('committed')).toEqual({ kind: 'applied' });
     // The lender must have the gift in its memory, too.
-    await (await client.open(to)).mutate.give({ to: [from], euros: 2 }).until('committed');
+    await (await client.open(to)).mutate.give({ to: [from], euros: 2 }).until('decided');
     expect(await accounts.money([from, to])).toEqual({ [from]: FIRST_EUROS - 5, [to]: FIRST_EUROS + 5 });
-    await client.close();
+    await client.close({ discard: true });
   },
 });
 

@@ -19,7 +19,7 @@ const oxbow = async (...args: string[]) =>
 
 async function open(url: string) {
   const replica = await openReplica({ app, storage: memory(), sync: [server(url, { token: 'dev:ann' })] });
-  onTestFinished(() => replica.close());
+  onTestFinished(() => replica.close({ discard: true }));
   return replica.open('team');
 }
 
@@ -41,7 +41,7 @@ test('files in the database are served by each node, move to a folder by a backu
   const nodes = await start(database.url, 2);
   const [space, bytes] = [await open(nodes.url(0)), randomBytes(2_500_000)];
   const id = await files(space).add(bytes);
-  await space.mutate.put({ id: 'photo', title: id }).until('committed');
+  await space.mutate.put({ id: 'photo', title: id }).until('decided');
   await files(space).stored(id);
   const isServedBy = async (url: string) =>
     bytes.equals(Buffer.from(await (await files(await open(url)).blob(id, { timeoutMs: 60_000 })).arrayBuffer()));

@@ -36,7 +36,7 @@ test.for(['SIGTERM', 'SIGKILL'] as const)('commits go on in all spaces after one
     for (; !isOver; round++) {
       const sinceMs = performance.now();
       await Promise.all(opened.map((space) =>
-        space.mutate.append({ to: [space.id], from: [], list: `${round}`, value: `${round}` }).until('committed')));
+        space.mutate.append({ to: [space.id], from: [], list: `${round}`, value: `${round}` }).until('decided')));
       if (round > 0) longestMs = Math.max(longestMs, performance.now() - sinceMs);
     }
   })();

@@ -43,6 +43,6 @@ test.each([
   await expect.poll(() => homes.map((home) => home.query(eurosIn, { view: 'committed' })), PATIENT).toEqual(balancesAfter(1 + 4));
   expect(nodes.logs.join()).toContain('history-renewed');
 
-  for (const { conflicts } of homes) await conflicts[0]?.retry().until('committed');
+  for (const { conflicts } of homes) await conflicts[0]?.retry().until('decided');
   expect(Object.values(await accounts.money())).toEqual(balancesAfter(1 + 4 + 2));
 }, 240_000);

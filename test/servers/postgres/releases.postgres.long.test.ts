@@ -50,7 +50,7 @@ test.each(['a cluster', 'PostgreSQL'])('on %s, releases that go out and back nod
   type Device = Awaited<ReturnType<typeof open>> & { reload(next: number): Promise<Device> };
   async function device(user: string, version: number): Promise<Device> {
     const opened = await open(user, version);
-    return { ...opened, reload: (next) => opened.replica.close().then(() => device(user, next)) };
+    return { ...opened, reload: (next) => opened.replica.close({ discard: true }).then(() => device(user, next)) };
   }
   const mustApply = async (...receipts: Receipt[]) => expect(await endsOf(receipts)).toEqual(receipts.map(() => 'applied'));
 

@@ -28,7 +28,7 @@ async function scene(isOnDatabase: boolean) {
   const replica = await openReplica({
     app: apps[1], storage: memory(), sync: [server(nodes.urls, { token: 'dev:ann' })], onReport: () => undefined,
   });
-  onTestFinished(() => replica.close());
+  onTestFinished(() => replica.close({ discard: true }));
   const spaces = await Promise.all(SPACES.map((name) => replica.open(name)));
   let count = 0;
   return {
@@ -39,7 +39,7 @@ async function scene(isOnDatabase: boolean) {
     /** Writes to each space. Returns how often their rows have been migrated. */
     async write() {
       const id = `task-${++count}`;
-      await Promise.all(spaces.map(({ mutate }) => mutate.add({ id, title: '' }).until('committed')));
+      await Promise.all(spaces.map(({ mutate }) => mutate.add({ id, title: '' }).until('decided')));
       return [...new Set(spaces.flatMap((space) => space.query((tx) => tx.task.all().map(({ migrations = 0 }) => migrations))))];
     },
     async restart(node: number, app: string, ...more: string[]) {

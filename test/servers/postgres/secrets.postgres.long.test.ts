@@ -72,7 +72,7 @@ test.each([
     const blob = await files(await other.open(space.id)).blob(title, { timeoutMs: PATIENT.timeout });
     expect(await blob.text()).toBe(id);
     expect(await ask(values, rounds)).toBe(200);
-    await Promise.all([one.close(), other.close()]);
+    await Promise.all([one, other].map((one) => one.close({ discard: true })));
     rounds += 1;
   }
   let isOver = false;
@@ -93,8 +93,8 @@ test.each([
 
   const thiefReports: string[] = [];
   const thief = await device(old, 0, thiefReports);
-  onTestFinished(() => thief.close());
-  await (await thief.open('loot')).mutate.put({ id: 'a', title: '' }).until('committed');
+  onTestFinished(() => thief.close({ discard: true }));
+  await (await thief.open('loot')).mutate.put({ id: 'a', title: '' }).until('decided');
   await step(STEPS[0]);
   await step(STEPS[1]);
   await cutSessions();

@@ -25,7 +25,7 @@ test('an update that takes longer than a dead node is waited for commits, if `--
     app: appOf(1), user: 'ann', storage: memory(), onReport: () => undefined,
     sync: [server(nodes.urls, { token: 'dev:ann' })],
   });
-  onTestFinished(() => replica.close());
+  onTestFinished(() => replica.close({ discard: true }));
 
   expect(await (await replica.open('team')).mutate.block(8_000).until('committed')).toEqual({ kind: 'applied' });
   const events = (): string[] => nodes.logs.join('\n').match(/(?<="event":")[^"]+/g) ?? [];

@@ -34,7 +34,7 @@ async function bookAndCopy(stage: Theatre): Promise<void> {
   await stage.stop();
   const { device, space } = await open(stage, 'original');
   await space.mutate.book({ id: 'ann', seats: 2 }).until('saved');
-  await device.close();
+  await device.close({ discard: true });
   copyData(stage.path('original'), stage.path('copy'));
   await stage.restart();
 }
@@ -42,22 +42,22 @@ async function bookAndCopy(stage: Theatre): Promise<void> {
 async function bookAsBob(stage: Theatre, seats: number): Promise<void> {
   const device = await stage.device('bob');
   const space = await device.open('hall');
-  await space.mutate.book({ id: 'bob', seats }).until('committed');
-  await device.close();
+  await space.mutate.book({ id: 'bob', seats }).until('decided');
+  await device.close({ discard: true });
 }
 
 /** Lets a store send its pending updates. */
 async function sync(stage: Theatre, store: 'original' | 'copy'): Promise<void> {
   const { device, space } = await open(stage, store);
   await expect.poll(() => space.health.pending, PATIENT).toBe(0);
-  await device.close();
+  await device.close({ discard: true });
 }
 
 /** Makes an update from which the server learns what the store has seen. */
 async function goOn(stage: Theatre, store: 'original' | 'copy'): Promise<void> {
   const { device, space } = await open(stage, store);
-  await space.mutate.book({ id: 'later', seats: 0 }).until('committed');
-  await device.close();
+  await space.mutate.book({ id: 'later', seats: 0 }).until('decided');
+  await device.close({ discard: true });
 }
 
 /** The server deletes the outcomes that were seen once it has made enough further commits. */
@@ -134,7 +134,7 @@ test('a device that began on a restored server is not warned by later restores t
     const { device, space } = await open(stage, 'original');
     await expect.poll(() => space.read((tx) => tx.booking.get('bob')?.seats), PATIENT).toBe(seats);
     expect(space.conflicts).toEqual([]);
-    await device.close();
+    await device.close({ discard: true });
   }
 
   expect(reportsIn(stage)).toEqual([]);

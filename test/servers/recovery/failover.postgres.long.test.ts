@@ -12,10 +12,10 @@ test.each(['recover', 'hold'] as const)('with `failover: %s`, devices bring back
   const url = ofPrimary.replace(`:${primary.port}`, `:${primary.port},127.0.0.1:${standby.port}`);
   const stage = await Stage.start(app, { kind: 'PostgreSQL', server: { engine: { url, failover } } });
   const site = await (await stage.device('ann')).open('site');
-  await site.mutate.add(1).until('committed');
+  await site.mutate.add(1).until('decided');
   await standby.catchUpWith(primary);
   await standby.stop();
-  await site.mutate.add(2).until('committed');
+  await site.mutate.add(2).until('decided');
 
   await primary.crash();
   await standby.start();

@@ -8,7 +8,7 @@ test('an update that comes back differently twice is one conflict', async () => 
   const backup = await stage.backUp();
   const [ann, bob] = [await stage.device('ann'), await stage.device('bob')];
   const [hers, his] = [await ann.open('site'), await bob.open('site')];
-  await hers.mutate.add(1).until('committed');
+  await hers.mutate.add(1).until('decided');
   for (const isFirst of [true, false]) {
     ann.goOffline();
     await stage.restore(backup, '--recover');
@@ -28,13 +28,13 @@ test('an author is told if a newer backup brings the first result of a recovered
   const older = await stage.backUp();
   const ann = await stage.device('ann');
   const hers = await ann.open('site');
-  await hers.mutate.add(1).until('committed');
+  await hers.mutate.add(1).until('decided');
   const newer = await stage.backUp();
   ann.goOffline();
   await stage.restore(older, '--recover');
   const bob = await stage.device('bob');
-  await (await bob.open('site')).mutate.add(5).until('committed');
-  await bob.close();
+  await (await bob.open('site')).mutate.add(5).until('decided');
+  await bob.close({ discard: true });
   ann.goOnline();
   await expect.poll(() => valueIn(hers, 'sum'), PATIENT).toBe(6);
 
@@ -48,10 +48,10 @@ test('a latecomer is told that its row has escaped a deletion which ran twice wi
   const stage = await Stage.start(app, { server: { limits: { recoveryWaitMs: 0 } } });
   const [ann, bob] = [await stage.device('ann'), await stage.device('bob')];
   const [hers, his] = [await ann.open('site'), await bob.open('site')];
-  await hers.mutate.set({ id: 'tank', value: 1 }).until('committed');
+  await hers.mutate.set({ id: 'tank', value: 1 }).until('decided');
   const backup = await stage.backUp();
-  await hers.mutate.set({ id: 'pump', value: 1 }).until('committed');
-  await his.mutate.clear(null).until('committed');
+  await hers.mutate.set({ id: 'pump', value: 1 }).until('decided');
+  await his.mutate.clear(null).until('decided');
   ann.goOffline();
   for (let restores = 0; restores < 2; restores++) {
     await stage.restore(backup, '--recover');
@@ -71,7 +71,7 @@ test.each(['a single server', 'partitions'] as const)('on %s, a latecomer is too
   const offices = await Promise.all(names.map((name) => bob.open(name)));
   for (const space of names) {
     hers.mutate.addThere(space);
-    await hers.mutate.setThere({ space, id: 'valve', value: 340 }).until('committed');
+    await hers.mutate.setThere({ space, id: 'valve', value: 340 }).until('decided');
   }
   ann.goOffline();
   for (const space of names) await hers.mutate.setThere({ space, id: 'pump', value: 120 }).until('saved');
@@ -80,11 +80,11 @@ test.each(['a single server', 'partitions'] as const)('on %s, a latecomer is too
   await courier.importUnsynced(await ann.exportUnsynced());
   const values = (id: string) => Promise.all(offices.map((office) => valueIn(office, id)));
   await expect.poll(() => values('pump'), PATIENT).toEqual([120, 120, 120]);
-  await courier.close();
+  await courier.close({ discard: true });
   for (const office of offices) {
     office.mutate.add(5);
     office.mutate.set({ id: 'pump', value: 12 });
-    await office.mutate.set({ id: 'valve', value: 34 }).until('committed');
+    await office.mutate.set({ id: 'valve', value: 34 }).until('decided');
   }
 
   await stage.restore(backup, '--recover');

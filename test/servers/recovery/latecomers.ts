@@ -13,14 +13,14 @@ export function testLatecomers(kind: ServerKind): void {
     const ann = await stage.device('ann', { onReport: ({ code }) => void reports.push(code) });
     const hers = await ann.open('site');
     for (const id of ['account', 'untouched', 'typed again']) hers.mutate.set({ id, value: 1 });
-    for (const space of [...OFFICES, 'archive']) await hers.mutate.setThere({ space, id: 'account', value: 1 }).until('committed');
+    for (const space of [...OFFICES, 'archive']) await hers.mutate.setThere({ space, id: 'account', value: 1 }).until('decided');
     ann.goOffline();
 
     await stage.restore(backup, '--recover');
     const his = await (await stage.device('bob')).open('site');
     his.mutate.set({ id: 'account', value: 2 });
     his.mutate.set({ id: 'typed again', value: 1 });
-    for (const space of OFFICES) await his.mutate.setThere({ space, id: 'account', value: 2 }).until('committed');
+    for (const space of OFFICES) await his.mutate.setThere({ space, id: 'account', value: 2 }).until('decided');
     await stage.restart();
     ann.goOnline();
 
@@ -37,7 +37,7 @@ export function testLatecomers(kind: ServerKind): void {
     const stage = await Stage.start(app, { kind });
     const ann = await stage.device('ann');
     const hers = await ann.open('site');
-    for (const id of ['account', 'untouched']) await hers.mutate.set({ id, value: 0 }).until('committed');
+    for (const id of ['account', 'untouched']) await hers.mutate.set({ id, value: 0 }).until('decided');
     ann.goOffline();
     for (const id of ['account', 'untouched']) hers.mutate.change({ id, value: 1 });
     for (const space of [...OFFICES, 'archive']) hers.mutate.setThere({ space, id: 'account', value: 1 });
@@ -45,7 +45,7 @@ export function testLatecomers(kind: ServerKind): void {
     await stage.restore(await stage.backUp(), '--recover');
     const his = await (await stage.device('bob')).open('site');
     his.mutate.set({ id: 'account', value: 2 });
-    for (const space of OFFICES) await his.mutate.setThere({ space, id: 'account', value: 2 }).until('committed');
+    for (const space of OFFICES) await his.mutate.setThere({ space, id: 'account', value: 2 }).until('decided');
     ann.goOnline();
 
     await expect.poll(() => hers.health.pending, PATIENT).toBe(0);
@@ -60,7 +60,7 @@ export function testLatecomers(kind: ServerKind): void {
     await expect.poll(() => stage.log.map(({ event }) => event), PATIENT).toContain('recovery-ended');
     await stage.restart();
     const site = await (await stage.device('ann')).open('site');
-    await site.mutate.add(1).until('committed');
+    await site.mutate.add(1).until('decided');
     expect(site.health.recovery).toBeUndefined();
   });
 }

@@ -18,7 +18,7 @@ const app = defineApp({
 });
 type App = typeof app;
 
-const append = (space: Space<App>, text: string) => space.mutate.append(text).until('committed');
+const append = (space: Space<App>, text: string) => space.mutate.append(text).until('decided');
 const onServer = (space: Space<App>) => space.read((tx) => tx.line.get('a')?.text, { timeoutMs: PATIENT.timeout });
 const untilWaiting = (space: Space<App>) => expect.poll(() => space.health.stalled?.code, PATIENT).toBe('recovery-waits');
 
@@ -30,12 +30,12 @@ async function start() {
 
 async function found(founder: Replica<App>) {
   const { id, receipt } = foundWorkspace(await founder.open(homeSpace('ann')), { name: 'Crew', memberName: 'Ann' });
-  await receipt.until('committed');
+  await receipt.until('decided');
   const members = await founder.open(workspaceSpace(id));
   const invite = async (guest: Replica<App>, user: string) => {
     const { code, receipt: invited } = createInvitation(members, 'member');
-    await invited.until('committed');
-    await acceptInvitation(await guest.open(homeSpace(user)), { code, memberName: user }).receipt.until('committed');
+    await invited.until('decided');
+    await acceptInvitation(await guest.open(homeSpace(user)), { code, memberName: user }).receipt.until('decided');
   };
   return { id, members, invite, notes: await founder.open(workspaceSpace(id, 'notes')) };
 }
@@ -49,7 +49,7 @@ test('an update follows a commit that its author never heard of', async () => {
   const courier = await stage.device('bob');
   await courier.importUnsynced(await bob.exportUnsynced());
   await expect.poll(() => onServer(hers), PATIENT).toBe('12');
-  await courier.close();
+  await courier.close({ discard: true });
   await append(hers, '3');
 
   await stage.restore(backup, '--recover');
@@ -100,7 +100,7 @@ test('a member leaves only after their work is back', async () => {
   const backup = await stage.backUp();
   await invite(bob, 'bob');
   await append(await bob.open(workspaceSpace(id, 'notes')), '1');
-  await (await bob.open(homeSpace('bob'))).mutate.leaveWorkspace({ workspace: id }).until('committed');
+  await (await bob.open(homeSpace('bob'))).mutate.leaveWorkspace({ workspace: id }).until('decided');
   await append(notes, '2');
 
   await stage.restore(backup, '--recover');
@@ -115,7 +115,7 @@ test('what a manager wrote after a removal waits for that removal', async () => 
   const cid = await stage.device('cid');
   await invite(cid, 'cid');
   cid.goOffline();
-  await members.mutate.removeMember({ user: 'bob' }).until('committed');
+  await members.mutate.removeMember({ user: 'bob' }).until('decided');
   await append(notes, 'secret');
 
   await stage.restore(backup, '--recover');
@@ -130,15 +130,15 @@ test("a guest does not wait for the server's own commit that followed the invita
   // A restored server follows an update from before a space's first sync with a commit of its own.
   await stage.restore(await stage.backUp());
   const { id, receipt } = foundWorkspace(await ann.open(homeSpace('ann')), { name: 'Crew', memberName: 'Ann' });
-  await receipt.until('committed');
+  await receipt.until('decided');
   await append(await ann.open(workspaceSpace(id, 'notes')), '1');
   const backup = await stage.backUp();
   ann.goOffline();
   const members = await ann.open(workspaceSpace(id));
   const { code, receipt: invited } = createInvitation(members, 'member');
   ann.goOnline();
-  await invited.until('committed');
-  await acceptInvitation(await bob.open(homeSpace('bob')), { code, memberName: 'Bob' }).receipt.until('committed');
+  await invited.until('decided');
+  await acceptInvitation(await bob.open(homeSpace('bob')), { code, memberName: 'Bob' }).receipt.until('decided');
   const countMembers = () => members.read((tx) => tx.member.all().length, { timeoutMs: PATIENT.timeout });
   expect(await countMembers()).toBe(2);
 

@@ -18,10 +18,10 @@ test('a recovery brings closed spaces back, but neither erased ones nor what an 
   const stage = await Stage.start(app);
   const storage = memory();
   const before = await stage.device('ann', { storage });
-  await (await before.open('open')).mutate.count('a').until('committed');
+  await (await before.open('open')).mutate.count('a').until('decided');
   const snapshot = await stage.copyData();
-  for (const name of ['closed', 'erased', 'imported']) await (await before.open(name)).mutate.count('a').until('committed');
-  await before.close();
+  for (const name of ['closed', 'erased', 'imported']) await (await before.open(name)).mutate.count('a').until('decided');
+  await before.close({ discard: true });
 
   await stage.restartOn(snapshot);
   await stage.accept('--recover');
@@ -45,8 +45,8 @@ test('a recovery leaves undone what a plain restore has undone, and brings newer
   const [asleep, awake] = [memory(), memory()];
   const countOn = async (user: string, storage: typeof asleep) => {
     const device = await stage.device(user, { storage });
-    await (await device.open('team')).mutate.count(user).until('committed');
-    await device.close();
+    await (await device.open('team')).mutate.count(user).until('decided');
+    await device.close({ discard: true });
   };
   await countOn('ann', asleep);
   const night = await stage.backUp();
@@ -70,9 +70,9 @@ test.for([0, 5])('a device is told of a deletion that follows a restore which ha
   const stage = await Stage.start(app);
   const ann = await stage.device('ann');
   const team = await ann.open('team');
-  await team.mutate.count('a').until('committed');
+  await team.mutate.count('a').until('decided');
   const backup = await stage.backUp();
-  for (let commit = 0; commit < lost; commit++) await team.mutate.count('a').until('committed');
+  for (let commit = 0; commit < lost; commit++) await team.mutate.count('a').until('decided');
   ann.goOffline();
   await stage.restore(backup);
   await stage.oxbow('space', 'delete', 'team', '--yes', ...stage.accessFlags);
@@ -89,7 +89,7 @@ test('after a restore that loses nothing, an edit waits for the pending edit tha
     text.splice(text.length, 0, words);
     return text.flush();
   };
-  await type(hers, 'Buy')?.until('committed');
+  await type(hers, 'Buy')?.until('decided');
   await his.read(() => undefined);
   ann.goOffline();
   bob.goOffline();
@@ -114,13 +114,13 @@ test.each(['they are old', 'the space is deleted'])('with `keepOwnUpdatesDays`, 
   const stage = await Stage.start(guarded, { rightsOf: () => ({ '*': 'ask' }) });
   const storage = memory();
   const [ann, bob] = [await stage.device('ann'), await stage.device('bob', { storage })];
-  await (await ann.open('team')).mutate.note('bob').until('committed');
+  await (await ann.open('team')).mutate.note('bob').until('decided');
   const his = await bob.open('team');
-  await his.mutate.note('work').until('committed');
+  await his.mutate.note('work').until('decided');
   (await ann.open('team')).mutate.note('no bob');
   await expect.poll(() => his.health.stalled?.code, PATIENT).toBe('access-ended');
   expect([his.query((tx) => tx.count.all()), await bob.stored()]).toEqual([[], ['team']]);
-  await bob.close();
+  await bob.close({ discard: true });
 
   if (end === 'the space is deleted') await stage.deleteSpace('team');
   const { now } = Date;

@@ -11,7 +11,7 @@ async function start() {
   const bob = await stage.device('bob');
   const hers = await ann.open('site');
   const his = await bob.open('site');
-  await hers.mutate.set({ id: 'tank', value: 1 }).until('committed');
+  await hers.mutate.set({ id: 'tank', value: 1 }).until('decided');
   await expect.poll(() => valueIn(his, 'tank'), PATIENT).toBe(1);
   return { stage, ann, bob, hers, his, backup: await stage.backUp() };
 }
@@ -25,14 +25,14 @@ test('a latecomer does not overwrite a retried correction whose author had seen 
   const correction = his.mutate.set({ id: 'valve', value: 34 });
   ann.goOffline();
   await stage.restore(backup);
-  await correction.until('committed');
+  await correction.until('decided');
 
   await stage.restore(backup);
   await expect.poll(() => his.conflicts.length, PATIENT).toBe(1);
-  await his.conflicts[0]?.retry().until('committed');
+  await his.conflicts[0]?.retry().until('decided');
   ann.goOnline();
 
-  expect(await mistake.until('committed')).toMatchObject({ code: 'too-late' });
+  expect(await mistake.until('decided')).toMatchObject({ code: 'too-late' });
   expect(await valueIn(hers, 'valve')).toBe(34);
 });
 
@@ -46,14 +46,14 @@ async function loseCorrection() {
   await his.importBundle(await hers.exportBundle());
   const correction = his.mutate.measure(34);
   await stage.restore(backup);
-  await correction.until('committed');
+  await correction.until('decided');
   await stage.restore(backup);
   await expect.poll(() => his.conflicts.length, PATIENT).toBe(1);
   return { stage, ann, hers, his, mistake };
 }
 
 async function retryAfterRejections(space: Space<App>): Promise<void> {
-  const retry = (value: number) => space.conflicts.find((one) => one.name === 'measure')?.retry(value).until('committed');
+  const retry = (value: number) => space.conflicts.find((one) => one.name === 'measure')?.retry(value).until('decided');
   expect(await retry(-1)).toMatchObject({ kind: 'rejected' });
   expect(await retry(-2)).toMatchObject({ kind: 'rejected' });
   expect(await retry(34)).toEqual({ kind: 'applied' });
@@ -64,19 +64,19 @@ test('an update from a bundle does not overwrite a correction whose first retrie
   await retryAfterRejections(his);
   ann.goOnline();
 
-  expect(await mistake.until('committed')).toMatchObject({ code: 'too-late' });
+  expect(await mistake.until('decided')).toMatchObject({ code: 'too-late' });
   expect(await valueIn(hers, 'valve')).toBe(34);
 });
 
 test('a lost commit does not overwrite a correction whose first retries were rejected', async () => {
   const { stage, hers, his, backup } = await start();
-  await hers.mutate.measure(340).until('committed');
-  await his.mutate.measure(34).until('committed');
+  await hers.mutate.measure(340).until('decided');
+  await his.mutate.measure(34).until('decided');
   await stage.restore(backup);
   for (const space of [hers, his]) await expect.poll(() => space.conflicts.length, PATIENT).toBe(1);
   await retryAfterRejections(his);
 
-  expect(await hers.conflicts[0]?.retry().until('committed')).toMatchObject({ code: 'too-late' });
+  expect(await hers.conflicts[0]?.retry().until('decided')).toMatchObject({ code: 'too-late' });
   expect(await valueIn(hers, 'valve')).toBe(34);
 });
 
@@ -93,7 +93,7 @@ test('an author is warned if an update or a retry follows more pending updates t
   }
   expect(warned()).toEqual([]);
 
-  await his.conflicts[0]?.retry().until('committed');
+  await his.conflicts[0]?.retry().until('decided');
   expect(warned()).toEqual(['bob']);
 
   await his.mutate.set({ id: 'tank', value: 7 }).until('saved');
@@ -111,7 +111,7 @@ test('a retry with other arguments is left to its author if a file has brought i
   await original.until('saved');
   const file = await ann.exportUnsynced();
   await stage.restart();
-  await original.until('committed');
+  await original.until('decided');
   await stage.restore(backup);
   await expect.poll(() => hers.conflicts.length, PATIENT).toBe(1);
   ann.goOffline();
@@ -120,11 +120,11 @@ test('a retry with other arguments is left to its author if a file has brought i
   const his = await (await stage.device('bob')).open('site');
   await (await stage.device('ann')).importUnsynced(file);
   await expect.poll(() => valueIn(his, 'sum'), PATIENT).toBe(1);
-  for (let value = 0; value < 40; value++) await his.mutate.set({ id: 'tank', value }).until('committed');
+  for (let value = 0; value < 40; value++) await his.mutate.set({ id: 'tank', value }).until('decided');
   await stage.restart();
   ann.goOnline();
 
-  expect(await retry?.until('committed')).toMatchObject({ code: 'maybe-applied' });
+  expect(await retry?.until('decided')).toMatchObject({ code: 'maybe-applied' });
   expect(await valueIn(hers, 'sum')).toBe(1);
   expect(await hers.conflicts[0]?.retry().until('committed')).toEqual({ kind: 'applied' });
   expect(await valueIn(hers, 'sum')).toBe(3);
@@ -135,10 +135,10 @@ test('authors are warned if their lost or pending work follows more devices than
   const bystander = await (await stage.device('cid')).open('site');
   for (let value = 0; value <= awaitedMax; value++) {
     const device = await stage.device(`guest-${value}`);
-    await (await device.open('site')).mutate.set({ id: 'valve', value }).until('committed');
-    await device.close();
+    await (await device.open('site')).mutate.set({ id: 'valve', value }).until('decided');
+    await device.close({ discard: true });
   }
-  await his.mutate.set({ id: 'valve', value: -1 }).until('committed');
+  await his.mutate.set({ id: 'valve', value: -1 }).until('decided');
   for (const space of [hers, bystander]) await expect.poll(() => valueIn(space, 'valve'), PATIENT).toBe(-1);
   ann.goOffline();
   hers.mutate.set({ id: 'valve', value: -2 });

@@ -29,23 +29,23 @@ async function start() {
   const stage = await Stage.start(app);
   const ben = await stage.device('ben');
   const laptop = await ben.open('stock');
-  await laptop.mutate.fill(0).until('committed');
+  await laptop.mutate.fill(0).until('decided');
   const backup = await stage.backUp();
   ben.goOffline();
   const original = laptop.mutate.take(3);
   await original.until('saved');
   const file = await ben.exportUnsynced();
   ben.goOnline();
-  expect(await original.until('committed')).toMatchObject({ code: 'too-few' });
+  expect(await original.until('decided')).toMatchObject({ code: 'too-few' });
   await stage.restore(backup);
-  await laptop.mutate.fill(10).until('committed');
+  await laptop.mutate.fill(10).until('decided');
 
   const importer = await stage.device('ben');
   const phone = await importer.open('stock');
   const left = () => phone.read((tx) => tx.shelf.get('nails')?.count);
   expect(await left()).toBe(10);
-  const bringOriginal = async () => (await importer.importUnsynced(file))['stock']?.[0]?.until('committed');
-  const retry = (count?: number) => laptop.conflicts[0]?.retry(count).until('committed');
+  const bringOriginal = async () => (await importer.importUnsynced(file))['stock']?.[0]?.until('decided');
+  const retry = (count?: number) => laptop.conflicts[0]?.retry(count).until('decided');
   return { laptop, phone, left, bringOriginal, retry };
 }
 

@@ -9,7 +9,7 @@ async function start(recoveryWaitMs = 3_600_000) {
   const stage = await Stage.start(app, { server: { calls: true, limits: { recoveryWaitMs } } });
   const [ann, bob] = [await stage.device('ann'), await stage.device('bob')];
   const [hers, his] = [await ann.open('site'), await bob.open('site')];
-  await hers.mutate.set({ id: 'tank', value: 1 }).until('committed');
+  await hers.mutate.set({ id: 'tank', value: 1 }).until('decided');
   await valueIn(his, 'tank');
   return { stage, ann, bob, hers, his, backup: await stage.backUp() };
 }
@@ -17,7 +17,7 @@ async function start(recoveryWaitMs = 3_600_000) {
 test.each(['pending', 'committed'])('a latecomer is told where it meets the work of somebody who saw it %s', async (seen) => {
   const { stage, ann, bob, hers, his, backup } = await start(0);
   if (seen === 'pending') await stage.stop();
-  const done = seen === 'pending' ? 'saved' : 'committed';
+  const done = seen === 'pending' ? 'saved' : 'decided';
   hers.mutate.set({ id: 'pump', value: 12 });
   hers.mutate.set({ id: 'valve', value: 340 });
   await hers.mutate.add(1).until(done);
@@ -28,7 +28,7 @@ test.each(['pending', 'committed'])('a latecomer is told where it meets the work
   ann.goOffline();
   await stage.restore(backup, '--recover');
   await expect.poll(() => valueIn(his, 'sum'), PATIENT).toBe(0);
-  await bob.close();
+  await bob.close({ discard: true });
   await stage.restart();
   ann.goOnline();
   await expect.poll(() => hers.conflicts.length, PATIENT).toBe(2);
@@ -39,11 +39,11 @@ test.each(['pending', 'committed'])('a latecomer is told where it meets the work
 test('an update whose rows have changed only in another open space is a conflict', async () => {
   const { stage, ann, bob, hers, backup } = await start();
   await valueIn(await ann.open('office'), 'sum');
-  await (await ann.open('office')).mutate.set({ id: 'desk', value: 1 }).until('committed');
-  await hers.mutate.addThere('office').until('committed');
+  await (await ann.open('office')).mutate.set({ id: 'desk', value: 1 }).until('decided');
+  await hers.mutate.addThere('office').until('decided');
   ann.goOffline();
   await stage.restore(backup, '--recover');
-  await (await bob.open('office')).mutate.add(5).until('committed');
+  await (await bob.open('office')).mutate.add(5).until('decided');
   ann.goOnline();
   await expect.poll(() => hers.conflicts, PATIENT).toMatchObject([{ name: 'addThere', changed: 'result' }]);
 });
@@ -52,9 +52,9 @@ test('the first commit of another open space is compared like any other', async 
   const { stage, ann, hers, backup } = await start();
   const office = await ann.open('office');
   await valueIn(office, 'sum');
-  await hers.mutate.addThere('office').until('committed');
+  await hers.mutate.addThere('office').until('decided');
   await stage.restore(backup, '--recover');
-  await hers.mutate.add(1).until('committed');
+  await hers.mutate.add(1).until('decided');
   expect([await valueIn(office, 'sum'), hers.conflicts]).toEqual([1, []]);
   expect(stage.reports.map(({ error }) => error.code)).not.toContain('recovery-unverified');
 });
@@ -66,14 +66,14 @@ describe('an author is told if a file has brought a lost update back', () => {
     await receipt.until('saved');
     const file = await ann.exportUnsynced();
     await connect();
-    await receipt.until('committed');
+    await receipt.until('decided');
     ann.goOffline();
     return file;
   }
 
   /** Another device of Ann imports the file after Bob has changed the same row. */
   async function importAfterNewWork(stage: Stage<App>, his: Space<App>, file: Uint8Array): Promise<void> {
-    await his.mutate.add(5).until('committed');
+    await his.mutate.add(5).until('decided');
     await (await stage.device('ann')).importUnsynced(file);
     await expect.poll(() => valueIn(his, 'sum'), PATIENT).toBe(6);
   }
@@ -113,14 +113,14 @@ describe('an author is told if a file has brought a lost update back', () => {
 test('a receipt from before a recovery can be undone, even if its update had a new id already', async () => {
   const { stage, hers, backup } = await start();
   const first = hers.mutate.add(5);
-  await first.until('committed');
+  await first.until('decided');
   await stage.stop();
   const second = hers.mutate.add(2);
   for (let restores = 0; restores < 2; restores++) {
     await stage.restore(backup, '--recover');
     await expect.poll(() => valueIn(hers, 'sum'), PATIENT).toBe(7);
   }
-  for (const receipt of [first, second]) await receipt.undo().until('committed');
+  for (const receipt of [first, second]) await receipt.undo().until('decided');
   expect([await valueIn(hers, 'sum'), hers.conflicts]).toEqual([0, []]);
 });
 
@@ -131,12 +131,12 @@ test.each(['device', 'call over HTTP'])('a job runs again when its %s adds it ag
   const keys: string[] = [];
   const working = work(await backend.open('site'), {
     mail: async (_, { key }) => {
-      await results.mutate.set({ id: 'mail', value: 1 }).until('committed');
+      await results.mutate.set({ id: 'mail', value: 1 }).until('decided');
       keys.push(key);
     },
   }, { signal: end.signal, leaseMs: 2_000 });
   onTestFinished(() => (end.abort(), working));
-  if (source === 'device') await hers.mutate.order('mail').until('committed');
+  if (source === 'device') await hers.mutate.order('mail').until('decided');
   else await callOverHttp(stage, 'site');
   await expect.poll(() => hers.read((tx) => tx.oxbowJob.all()), PATIENT).toEqual([]);
 
@@ -157,8 +157,8 @@ test('an update whose device had no commit of the space does not undo its correc
   const courier = await stage.device('ann');
   await courier.importUnsynced(await ann.exportUnsynced());
   await expect.poll(() => valueIn(his, 'valve'), PATIENT).toBe(340);
-  await courier.close();
-  await his.mutate.set({ id: 'valve', value: 34 }).until('committed');
+  await courier.close({ discard: true });
+  await his.mutate.set({ id: 'valve', value: 34 }).until('decided');
 
   await stage.restore(backup, '--recover');
   await expect.poll(() => valueIn(his, 'valve'), PATIENT).toBe(34);
@@ -171,11 +171,11 @@ test('lost work is unverified where the server has gone on with old data', async
   const { stage, ann, bob, hers, his } = await start();
   const snapshot = await stage.copyData();
   bob.goOffline();
-  await hers.mutate.set({ id: 'tank', value: 2 }).until('committed');
+  await hers.mutate.set({ id: 'tank', value: 2 }).until('decided');
   ann.goOffline();
   await stage.restartOn(snapshot);
   bob.goOnline();
-  await his.mutate.set({ id: 'tank', value: 3 }).until('committed');
+  await his.mutate.set({ id: 'tank', value: 3 }).until('decided');
   await stage.accept('--recover');
   ann.goOnline();
   await expect.poll(() => valueIn(his, 'tank'), PATIENT).toBe(2);
@@ -184,7 +184,7 @@ test('lost work is unverified where the server has gone on with old data', async
 
 test('offline work that reads another space does not bring a hold back', async () => {
   const { stage, ann, hers } = await start(0);
-  await (await ann.open('prices')).mutate.set({ id: 'cider', value: 400 }).until('committed');
+  await (await ann.open('prices')).mutate.set({ id: 'cider', value: 400 }).until('decided');
   const backup = await stage.backUp();
   ann.goOffline();
   for (let sale = 0; sale < 60; sale++) hers.mutate.sell(`sale ${sale}`);
@@ -196,8 +196,8 @@ test('offline work that reads another space does not bring a hold back', async (
 
 test('a space that was recovered out of order can be exported and imported', async () => {
   const { stage, ann, hers, his, backup } = await start(0);
-  await hers.mutate.set({ id: 'valve', value: 340 }).until('committed');
-  await his.mutate.set({ id: 'valve', value: 34 }).until('committed');
+  await hers.mutate.set({ id: 'valve', value: 340 }).until('decided');
+  await his.mutate.set({ id: 'valve', value: 34 }).until('decided');
   ann.goOffline();
   await stage.restore(backup, '--recover');
   await expect.poll(() => valueIn(his, 'valve'), PATIENT).toBe(34);
@@ -242,29 +242,29 @@ test.each([1, 2])('a pending update does not overwrite its correction, which was
   const courier = await stage.device('ann');
   await courier.importUnsynced(await ann.exportUnsynced());
   await expect.poll(() => valueIn(his, 'valve'), PATIENT).toBe(340);
-  await courier.close();
-  await his.mutate.set({ id: 'valve', value: 34 }).until('committed');
+  await courier.close({ discard: true });
+  await his.mutate.set({ id: 'valve', value: 34 }).until('decided');
 
   for (let done = 0; done < restores; done++) {
     await stage.restore(backup);
     await expect.poll(() => his.conflicts, PATIENT).toMatchObject([{ outcome: { kind: 'rolled-back' } }]);
-    await his.conflicts[0]?.retry().until('committed');
+    await his.conflicts[0]?.retry().until('decided');
   }
   ann.goOnline();
-  await hers.mutate.add(1).until('committed');
+  await hers.mutate.add(1).until('decided');
   expect(hers.conflicts).toMatchObject([{ args: { id: 'valve' }, outcome: { code: 'too-late' } }]);
   expect(await valueIn(hers, 'valve')).toBe(34);
 });
 
 test('lost updates that are retried in their old order are no conflicts', async () => {
   const { stage, hers, his, backup } = await start();
-  await hers.mutate.add(1).until('committed');
-  await his.mutate.set({ id: 'valve', value: 340 }).until('committed');
-  await hers.mutate.set({ id: 'valve', value: 34 }).until('committed');
+  await hers.mutate.add(1).until('decided');
+  await his.mutate.set({ id: 'valve', value: 340 }).until('decided');
+  await hers.mutate.set({ id: 'valve', value: 34 }).until('decided');
   await expect.poll(() => valueIn(his, 'valve'), PATIENT).toBe(34);
 
   await stage.restore(backup);
   await expect.poll(() => [his.conflicts.length, hers.conflicts.length], PATIENT).toEqual([1, 2]);
-  for (const conflict of [...his.conflicts, ...hers.conflicts]) await conflict.retry().until('committed');
+  for (const conflict of [...his.conflicts, ...hers.conflicts]) await conflict.retry().until('decided');
   expect([await valueIn(hers, 'valve'), hers.conflicts, his.conflicts]).toEqual([34, [], []]);
 });

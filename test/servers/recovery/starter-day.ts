@@ -53,12 +53,12 @@ export class StarterDay {
 
     const founded = foundWorkspace(await devices.ann.open(homeSpace('ann')), { name: 'Crew', memberName: 'Ann' });
     this.workspace = founded.id;
-    await founded.receipt.until('committed');
+    await founded.receipt.until('decided');
     const people = await devices.ann.open(workspaceSpace(founded.id));
     for (const guest of ['bob', 'cid'] as const) {
       const { code, receipt } = createInvitation(people, 'member');
-      await receipt.until('committed');
-      await acceptInvitation(await devices[guest].open(homeSpace(guest)), { code, memberName: guest }).receipt.until('committed');
+      await receipt.until('decided');
+      await acceptInvitation(await devices[guest].open(homeSpace(guest)), { code, memberName: guest }).receipt.until('decided');
     }
 
     const teamOf = async (turn: number): Promise<Space<typeof app>> => {
@@ -68,27 +68,27 @@ export class StarterDay {
     };
     for (let turn = 0; turn < 6; turn++) {
       const id = `job-${turn}`;
-      await (await teamOf(turn)).mutate.add({ id, title: `Job ${turn}` }).until('committed');
-      await (await teamOf(turn + 1)).mutate.take({ id }).until('committed');
+      await (await teamOf(turn)).mutate.add({ id, title: `Job ${turn}` }).until('decided');
+      await (await teamOf(turn + 1)).mutate.take({ id }).until('decided');
       const team = await teamOf(turn + 2);
       const text = openText(team, 'describe', 'job-0');
       text.splice(Math.floor(text.length / 2), 0, `words ${turn} `);
-      await text.flush()?.until('committed');
+      await text.flush()?.until('decided');
       text.close();
       if (turn === 2) {
         this.#photo = await files(team).add(PHOTO);
-        await team.mutate.attach({ id, attachment: { file: this.#photo, name: 'cake.jpg' } }).until('committed');
+        await team.mutate.attach({ id, attachment: { file: this.#photo, name: 'cake.jpg' } }).until('decided');
         await expect.poll(() => this.#hasPhoto(backend), PATIENT).toBe(true);
       }
-      if (turn === 3) await team.mutate.remove({ id: 'job-1' }).until('committed');
-      if (turn === 4) await team.mutate.move({ id, before: 'job-0' }).until('committed');
+      if (turn === 3) await team.mutate.remove({ id: 'job-1' }).until('decided');
+      if (turn === 4) await team.mutate.move({ id, before: 'job-0' }).until('decided');
     }
     const [, cids] = [await teamOf(0), await teamOf(2)];
-    await people.mutate.removeMember({ user: 'cid' }).until('committed');
+    await people.mutate.removeMember({ user: 'cid' }).until('decided');
     await expect.poll(() => cids.query((tx) => tx.job.all()), PATIENT).toEqual([]);
     stop.abort();
     await working;
-    for (const device of [backend, ...Object.values(devices)]) await device.close();
+    for (const device of [backend, ...Object.values(devices)]) await device.close({ discard: true });
   }
 
   async #hasPhoto(backend: Replica<typeof app>): Promise<boolean> {
@@ -106,7 +106,7 @@ export class StarterDay {
   async recover(order: readonly User[], link?: BadLink): Promise<void> {
     const witness = await this.stage.device('backend');
     const before = await this.rows(witness);
-    await witness.close();
+    await witness.close({ discard: true });
     await this.stage.restore(this.backup, '--recover');
     const backend = await this.stage.device('backend');
     const devices = [];
@@ -114,6 +114,6 @@ export class StarterDay {
     await expect.poll(() => this.rows(backend), { ...PATIENT, interval: 500 }).toEqual(before);
     await expect.poll(() => this.#hasPhoto(backend), PATIENT).toBe(true);
     for (const device of devices) await expect.poll(() => device.unfinished?.filter(({ lost }) => !lost), PATIENT).toEqual([]);
-    for (const device of [backend, ...devices]) await device.close();
+    for (const device of [backend, ...devices]) await device.close({ discard: true });
   }
 }

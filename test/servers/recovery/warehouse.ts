@@ -69,12 +69,12 @@ async function loseDay(kind: ServerKind) {
   const backup = await stage.backUp();
   const [ann, bob, cid] = [await arrive('ann'), await arrive('bob'), await arrive('cid')];
   for (const round of [1, 2, 3]) {
-    await ann.space.mutate.set({ id: round === 2 ? 'nut' : 'bolt', value: 100 * round }).until('committed');
-    await bob.space.mutate.sell(`bob ${round}`).until('committed');
-    await cid.space.mutate.sell(`cid ${round}`).until('committed');
+    await ann.space.mutate.set({ id: round === 2 ? 'nut' : 'bolt', value: 100 * round }).until('decided');
+    await bob.space.mutate.sell(`bob ${round}`).until('decided');
+    await cid.space.mutate.sell(`cid ${round}`).until('decided');
   }
   const invoices = await invoicesIn(bob.space);
-  for (const { device } of [ann, bob, cid]) await device.close();
+  for (const { device } of [ann, bob, cid]) await device.close({ discard: true });
   await stage.restore(backup, '--recover', '--hold');
   return { stage, arrive, invoices, recovery: (command: string) => stage.oxbow('recovery', command, ...stage.accessFlags) };
 }
@@ -99,7 +99,7 @@ export function testWarehouse(kind: ServerKind, orders: readonly string[]): void
     expect(await invoicesIn(shop)).toEqual(invoices);
 
     await recovery('end');
-    await newSale.until('committed');
+    await newSale.until('decided');
     expect(await valueIn(shop, 'last')).toBe(invoices.length + 1);
     expect(spaces.flatMap(({ conflicts }) => conflicts)).toEqual([]);
     await expect.poll(() => shop.health.recovery, PATIENT).toBeUndefined();
@@ -116,7 +116,7 @@ export function testWarehouse(kind: ServerKind, orders: readonly string[]): void
 
     expect(shop.conflicts).toMatchObject(['bob 2', 'bob 3'].map((args) => ({ args, changed: 'result', outcome: { kind: 'unknown' } })));
     expect(await recovery('status')).toMatch(/2 came back differently.*\n {2}sell by "bob" in shop/);
-    for (const conflict of shop.conflicts) await conflict.retry().until('committed');
+    for (const conflict of shop.conflicts) await conflict.retry().until('decided');
     expect([await valueIn(shop, 'last'), shop.conflicts]).toEqual([3, []]);
   });
 }

@@ -23,7 +23,7 @@ export const app = defineApp({
 type Notes = Space<typeof app>;
 
 export async function add(space: Notes, ...ids: readonly string[]): Promise<void> {
-  for (const id of ids) await space.mutate.add(id).until('committed');
+  for (const id of ids) await space.mutate.add(id).until('decided');
 }
 
 export const notesIn = (space: Notes): string[] => space.query((tx) => tx.note.all().map(({ id }) => id));

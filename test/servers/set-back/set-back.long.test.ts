@@ -107,7 +107,7 @@ describe('on an old copy', () => {
     const device = await old.openReplica({
       app: old.app, storage: old.memory(), onReport: () => undefined, sync: [old.server(stage.url, { token: 'ann' })],
     });
-    onTestFinished(() => device.close());
+    onTestFinished(() => device.close({ discard: true }));
     const team = await device.open('team');
     await team.mutate.cancel({ id: 'a' }).until('committed');
     for (const data of [copy, stage.path('empty')]) {
@@ -173,7 +173,7 @@ test('a query over several spaces starts over if the server is restored between 
     }, ...rest),
   };
   const bob = await sdk.openReplica({ app, storage: sdk.memory(), onReport: () => undefined, sync: [losingOneAnswer] });
-  onTestFinished(() => bob.close());
+  onTestFinished(() => bob.close({ discard: true }));
   const fetched = fetchQuery(bob, 'count', { spaces, timeoutMs });
   await expect.poll(() => answers, PATIENT).toBeGreaterThan(1);
   await stage.stop();

@@ -51,7 +51,7 @@ test('a new backend of a mirror notices that the tables have rows which the serv
     const [backend, end] = [await stage.device('backend'), new AbortController()];
     const running = mirror(backend, pool, { ...options, signal: end.signal });
     await work().finally(() => (end.abort(), running));
-    await backend.close();
+    await backend.close({ discard: true });
   }
   const ann = await (await stage.device('ann')).open('team');
   await add(ann, 'a');
@@ -78,7 +78,7 @@ test.each(['a single server', 'PostgreSQL'] as const)('on %s, a restore to a poi
   const device = await stage.device('ann');
   const ann = await device.open('team');
   const first = ann.mutate.add('a');
-  await first.until('committed');
+  await first.until('decided');
   const later = Array.from({ length: 20 }, (_, at) => `lost ${at}`);
   await add(ann, ...later);
   const { engine } = stage;
@@ -90,6 +90,6 @@ test.each(['a single server', 'PostgreSQL'] as const)('on %s, a restore to a poi
   await stage.restore(backup);
   await expect.poll(() => notesIn(ann), PATIENT).toEqual(['a']);
   expect(lostIn(ann)).toEqual(later);
-  await ann.conflicts[0]?.retry().until('committed');
+  await ann.conflicts[0]?.retry().until('decided');
   expect(notesIn(ann)).toEqual(['a', 'lost 0']);
 });

@@ -28,7 +28,7 @@ export class Bank {
       const own = await (await site.device(`owner-${at}`)).open(account);
       const others = accounts.filter((other) => other !== account);
       for (let round = 0; !isOver; round++) {
-        await own.mutate.give({ to: others[round % others.length] ?? '', euros: 1 + (at + round) % 7 }).until('committed');
+        await own.mutate.give({ to: others[round % others.length] ?? '', euros: 1 + (at + round) % 7 }).until('decided');
         this.moved += 1;
         // Keeps the owners within their quotas.
         await sleep(30);

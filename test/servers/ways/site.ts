@@ -234,7 +234,7 @@ const tokenOf = (user: string, claims: Record<string, unknown>): Promise<string>
 /** Waits for the commits. Returns the code of each rejection, and the kind of other outcomes. */
 export const endsOf = (receipts: readonly Receipt[]): Promise<string[]> =>
   Promise.all(receipts.map(async (receipt) => {
-    const outcome = await receipt.until('committed');
+    const outcome = await receipt.until('decided');
     return outcome.kind === 'rejected' ? outcome.code : outcome.kind;
   }));
 

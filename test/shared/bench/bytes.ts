@@ -56,14 +56,14 @@ async function measureWay(way: string, options: Partial<NodesOptions>): Promise<
     if (nodes.urls.length > 1) await spread(nodes);
     const space = await writer.open(SPACE);
     for (let update = 0; update < UPDATES; update++) {
-      await space.mutate.putAll({ items: Array.from({ length: ROWS / UPDATES }, newItem) }).until('committed');
+      await space.mutate.putAll({ items: Array.from({ length: ROWS / UPDATES }, newItem) }).until('decided');
     }
     await read('first_load_kb', ROWS);
-    await Promise.all(Array.from({ length: COMMITS }, () => space.mutate.put(newItem()).until('committed')));
+    await Promise.all(Array.from({ length: COMMITS }, () => space.mutate.put(newItem()).until('decided')));
     await read('catch_up_kb', ROWS + COMMITS);
     return figures;
   } finally {
-    await writer.close();
+    await writer.close({ discard: true });
     await nodes.stop();
     rmSync(folder, { recursive: true, force: true });
   }

@@ -30,7 +30,7 @@ async function measure({ url, pid }: OwnServer, perRound: number): Promise<Recor
   const sync = [overheard(server(url, { token: 'dev:ann' }), noteWriters)];
   const replica = await openReplica({ app, storage: memory(), sync });
   let shop: Space<typeof app> = await replica.open('shop');
-  for (let from = 0; from < ROWS; from += ROWS_AT_ONCE) await shop.mutate.fill({ from, count: ROWS_AT_ONCE }).until('committed');
+  for (let from = 0; from < ROWS; from += ROWS_AT_ONCE) await shop.mutate.fill({ from, count: ROWS_AT_ONCE }).until('decided');
 
   const agent = new Agent({ keepAlive: true });
   const sockets = new Set<Socket>();
@@ -52,7 +52,7 @@ async function measure({ url, pid }: OwnServer, perRound: number): Promise<Recor
 
   const [ofDevice, ofCall]: [number[], number[]] = [[], []];
   for (let round = 0; round < ROUNDS; round++) {
-    ofDevice.push(await usOf(() => shop.mutate.pick(nextArgs()).until('committed')));
+    ofDevice.push(await usOf(() => shop.mutate.pick(nextArgs()).until('decided')));
     // Neither side has a reader, whose frames would count as well.
     shop.close();
     ofCall.push(await usOf(call));
@@ -61,7 +61,7 @@ async function measure({ url, pid }: OwnServer, perRound: number): Promise<Recor
   }
   const bytes = [...sockets].reduce((sum, { bytesRead, bytesWritten }) => sum + bytesRead + bytesWritten, 0);
   agent.destroy();
-  await replica.close();
+  await replica.close({ discard: true });
   return {
     'calls': ROUNDS * perRound,
     'call.bytes': bytes / (ROUNDS * perRound),

@@ -15,14 +15,14 @@ export async function measureFailover(nodes: Nodes): Promise<number> {
   });
   try {
     const space = await replica.open('failover');
-    await space.mutate.put({ id: 'k', v: 'before' }).until('committed');
+    await space.mutate.put({ id: 'k', v: 'before' }).until('decided');
     await nodes.signal(leader, 'SIGKILL');
     const started = performance.now();
-    const outcome = await space.mutate.put({ id: 'k', v: 'after' }).until('committed');
+    const outcome = await space.mutate.put({ id: 'k', v: 'after' }).until('decided');
     if (outcome.kind !== 'applied') throw new Error(`the update ended as ${outcome.kind}`);
     return performance.now() - started;
   } finally {
-    await replica.close();
+    await replica.close({ discard: true });
     nodes.spawn(leader);
     await nodes.ready();
   }

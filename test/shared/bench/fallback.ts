@@ -71,7 +71,7 @@ async function measureRound(nodes: Nodes, via: typeof VIAS[number], name: string
           resolve();
         });
       });
-      return Promise.all([space.mutate.put(newItem()).until('committed').then(sinceStart), shown.then(sinceStart)]);
+      return Promise.all([space.mutate.put(newItem()).until('decided').then(sinceStart), shown.then(sinceStart)]);
     };
     await write();
     const clock = startClock(nodes.pid(0) ?? 0);
@@ -83,6 +83,6 @@ async function measureRound(nodes: Nodes, via: typeof VIAS[number], name: string
       commit_ms: median(times.map(([ms]) => ms)), reader_ms: median(times.map(([, ms]) => ms)), main_us: mainUs / WRITES,
     };
   } finally {
-    await Promise.all([writer.close(), reader.close()]);
+    await Promise.all([writer, reader].map((one) => one.close({ discard: true })));
   }
 }

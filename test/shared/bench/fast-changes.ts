@@ -46,7 +46,7 @@ export async function measureFastChanges({ isQuick }: { readonly isQuick: boolea
       note('many', await reconnect(board.app, node, 10 * moves));
       note('row', await download(board.app, node, async ({ mutate }) => {
         let text = '';
-        for await (const token of answer(tokens)) await mutate.edit([{ id: 'a', text: text += token }]).until('committed');
+        for await (const token of answer(tokens)) await mutate.edit([{ id: 'a', text: text += token }]).until('decided');
       }));
     });
     note('stream', await withServer(urlOf('chat'), (node) => download(chat.app, node, ({ space, mutate }) => {
@@ -81,16 +81,16 @@ async function reconnect(app: AppDefinition, { url, pid }: OwnServer, moves: num
   heapBytes();
   const [start, ofServer] = [ownMs(), startClock(pid)];
   replica.goOnline();
-  if ((await last.until('committed')).kind !== 'applied') throw new Error('The last move was rejected.');
+  if ((await last.until('decided')).kind !== 'applied') throw new Error('The last move was rejected.');
   const figures = { moves, device_ms: ownMs() - start, server_ms: ofServer().allUs / 1_000 };
-  await replica.close();
+  await replica.close({ discard: true });
   return figures;
 }
 
 async function drawing(app: AppDefinition, { url }: OwnServer, minutes: number, newWriter: NewWriter): Promise<Figures> {
   const { replica, space, mutate } = await open(app, url);
   const ids = newIds(10);
-  await mutate.edit(ids.map((id) => ({ id, ...STYLE }))).until('committed');
+  await mutate.edit(ids.map((id) => ({ id, ...STYLE }))).until('decided');
   replica.goOffline();
   const [heap, { write, flush }] = [heapBytes(), newWriter(mutate.edit)];
   for (let gesture = 0; gesture < minutes * 3_600 / GESTURE_FRAMES; gesture++) {
@@ -105,7 +105,7 @@ async function drawing(app: AppDefinition, { url }: OwnServer, minutes: number, 
   }
   await space.pending().at(-1)?.receipt?.until('saved');
   const figures = { minutes, updates: space.health.pending, heap_mb: (heapBytes() - heap) / 1e6 };
-  await replica.close();
+  await replica.close({ discard: true });
   return figures;
 }
 
@@ -120,6 +120,6 @@ async function download(
   const reader = await open(app, proxy.url, writer.space.id);
   await write(writer);
   await reader.space.read(() => undefined, { timeoutMs: 60_000 });
-  await Promise.all([writer.replica.close(), reader.replica.close()]);
+  await Promise.all([writer.replica, reader.replica].map((one) => one.close({ discard: true })));
   return { kb: await proxy.cut() / 1_000 };
 }

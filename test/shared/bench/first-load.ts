@@ -77,7 +77,7 @@ async function fill(url: string, rows: number): Promise<void> {
       await space.mutate.putAll({ items: Array.from({ length: ROWS_IN_UPDATE }, newItem) }).until('committed');
     }
   } finally {
-    await replica.close();
+    await replica.close({ discard: true });
   }
 }
 
@@ -107,7 +107,7 @@ async function load(url: string, quality: LinkQuality, rows: number, websocketOn
     });
     return { s: (performance.now() - startMs) / 1_000, kb: link.bytes.down / 1_000 };
   } finally {
-    await replica.close();
+    await replica.close({ discard: true });
     await link.close();
   }
 }

@@ -168,7 +168,7 @@ async function asTeammate(url: string, use: (space: Space<typeof app>) => Promis
   const space = await replica.open('team');
   await space.read(() => undefined, { timeoutMs: 900_000 });
   await use(space);
-  await replica.close();
+  await replica.close({ discard: true });
 }
 
 /** The team adds comments, and renames some of the newest 1,000 issues. */

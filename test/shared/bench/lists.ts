@@ -66,7 +66,7 @@ export function measureLists({ isQuick }: { readonly isQuick: boolean }): Promis
     const replica = await openReplica({ app, storage: memory(), dev: false, sync: [server(url, { token: 'dev:ann' })] });
     const space = await replica.open('s');
     space.mutate.name({ person: rows.person, project: rows.project });
-    for (let at = 0; at < size; at += 2_500) await space.mutate.put(rows.issue.slice(at, at + 2_500)).until('committed');
+    for (let at = 0; at < size; at += 2_500) await space.mutate.put(rows.issue.slice(at, at + 2_500)).until('decided');
     replica.goOffline();
     const change = (row: Issue): unknown => space.mutate.put([row]);
 
@@ -100,7 +100,7 @@ export function measureLists({ isQuick }: { readonly isQuick: boolean }): Promis
       await measure(name, () => inTanStack(configOf, its, false));
       await measure(`${name}_count`, () => inTanStack(configOf, its, true), ['shown']);
     }
-    await replica.close();
+    await replica.close({ discard: true });
     return figures;
   });
 }

@@ -50,7 +50,7 @@ class Tracker {
   }
 
   async stop(): Promise<void> {
-    await Promise.all(this.#devices.splice(0).map((device) => device.close()));
+    await Promise.all(this.#devices.splice(0).map((device) => device.close({ discard: true })));
     await this.nodes?.signal(0, 'SIGTERM');
   }
 
@@ -83,12 +83,12 @@ class Tracker {
     const write = async (name: string, mutation: 'issues' | 'talk', { team, from, to }: Batch): Promise<void> => {
       const space = await filler.open(name);
       for (let at = from; at < to; at += BATCH) {
-        const outcome = await space.mutate[mutation]({ team, from: at, to: Math.min(to, at + BATCH) }).until('committed');
+        const outcome = await space.mutate[mutation]({ team, from: at, to: Math.min(to, at + BATCH) }).until('decided');
         deepStrictEqual(outcome.kind, 'applied');
       }
       space.close();
     };
-    await (await filler.open(ROOT)).mutate.people().until('committed');
+    await (await filler.open(ROOT)).mutate.people().until('decided');
     await write(TALK, 'talk', { team: 0, from: 0, to: Math.ceil(this.countsOf(0)[0] / 12) });
     for (let team = 0; team < TEAMS; team++) {
       const [all, closed] = this.countsOf(team);
@@ -132,7 +132,7 @@ async function searchTimes(tracker: Tracker, how: 'query' | 'report'): Promise<F
   const coldMs = await search(rareWord(0));
   const warm: number[] = [];
   for (let run = 1; run <= WARM_RUNS; run++) warm.push(await search(rareWord(run)));
-  await device.close();
+  await device.close({ discard: true });
   return { [`${how}.cold_ms`]: coldMs / spaces.length, [`${how}.warm_ms`]: quantile(warm, 0.5) / spaces.length };
 }
 
@@ -165,7 +165,7 @@ async function onDevice(tracker: Tracker): Promise<Figures> {
     figures[`device.${name}_mib`] = (heapBytes() - heapBefore) / 2 ** 20;
     search.close();
   }
-  await device.close();
+  await device.close({ discard: true });
   return figures;
 }
 
@@ -179,7 +179,7 @@ async function commitTimes(tracker: Tracker, people: number, commits: number): P
       for (const { team, space } of teams) {
         const [all, closed] = tracker.countsOf(team);
         const id = idOf(team, all - 1 - (made++ * 7) % Math.min(200, all - closed));
-        deepStrictEqual((await space.mutate.retitle({ id, title: `title ${made}` }).until('committed')).kind, 'applied');
+        deepStrictEqual((await space.mutate.retitle({ id, title: `title ${made}` }).until('decided')).kind, 'applied');
       }
     }
     // The last results are still to be sent.

@@ -62,6 +62,6 @@ async function drain(app: AppDefinition, url: string, pending: number, samples: 
     times.push(used().mainUs / commits);
   }
   replica.goOffline();
-  await replica.close();
+  await replica.close({ discard: true });
   return times;
 }

@@ -54,13 +54,13 @@ async function measure(withPeers: boolean): Promise<Record<string, number>> {
     const first = await start();
     const site = await first.open('site');
     const commitsMs = await processorMs(async () => {
-      for (let i = 0; i < COMMITS; i++) await site.mutate.set({ id: i % 100, text: 'x'.repeat(100) }).until('committed');
+      for (let i = 0; i < COMMITS; i++) await site.mutate.set({ id: i % 100, text: 'x'.repeat(100) }).until('decided');
     });
-    await first.close();
+    await first.close({ discard: true });
     const second = await start();
     second.goOffline();
     const openMs = await processorMs(() => second.open('site'));
-    await second.close();
+    await second.close({ discard: true });
     const sizes = writes.flat().map((op) => [`${op.collection} ${op.key}`, op.kind === 'put' ? op.value.length : 0] as const);
     return {
       writes_per_commit: writes.length / COMMITS, written_chars_per_commit: sum(sizes) / COMMITS,

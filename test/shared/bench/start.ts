@@ -117,13 +117,13 @@ async function asTeammate(
   const space = await replica.open(name);
   await space.read(() => undefined, { timeoutMs: 900_000 });
   await use(space);
-  await replica.close();
+  await replica.close({ discard: true });
 }
 
 async function fill({ mutate }: Space<typeof app>): Promise<void> {
   for (const [name, size] of Object.entries(SIZES)) {
     for (let from = 0; from < size; from += CHUNK) {
-      await mutate.fill({ name, from, to: Math.min(from + CHUNK, size) }).until('committed');
+      await mutate.fill({ name, from, to: Math.min(from + CHUNK, size) }).until('decided');
     }
   }
 }
@@ -132,5 +132,5 @@ async function fill({ mutate }: Space<typeof app>): Promise<void> {
 async function work({ mutate }: Space<typeof app>): Promise<void> {
   await Promise.all(Array.from({ length: LATER_COMMITS }, (_, n) => (n % 2 === 0
     ? mutate.fill({ name: 'child0', from: 500_000 + n, to: 500_001 + n })
-    : mutate.rename({ id: issueId(ISSUES - 1 - pick(n, 1_000)), title: prose(n, 8) })).until('committed')));
+    : mutate.rename({ id: issueId(ISSUES - 1 - pick(n, 1_000)), title: prose(n, 8) })).until('decided')));
 }

@@ -84,7 +84,7 @@ function type(text: SharedText, keys: readonly Keystroke[], per: number): () => 
     if ((index + 1) % per === 0) last = text.flush() ?? last;
   }
   const receipt = text.flush() ?? last;
-  return async () => receipt?.until('committed');
+  return async () => receipt?.until('decided');
 }
 
 async function replay(site: OwnServer, { keys, end }: Typing): Promise<Figures> {
@@ -115,10 +115,10 @@ async function replay(site: OwnServer, { keys, end }: Typing): Promise<Figures> 
   bob.text.flush();
   if (ann.text.toString() !== end || bob.text.toString() !== end) throw new Error('the replay ends with another text');
   const rows = ann.space.query((tx) => tx.body.all());
-  await Promise.all([ann.replica.close(), bob.replica.close()]);
+  await Promise.all([ann.replica, bob.replica].map((one) => one.close({ discard: true })));
 
   const path = join(site.folder, name);
-  await (await device(site, name, file(path))).replica.close();
+  await (await device(site, name, file(path))).replica.close({ discard: true });
   const opens = [];
   while (opens.length < 5) {
     const start = ownMs();
@@ -166,7 +166,7 @@ async function typeOffline(site: OwnServer, start: readonly Keystroke[], keys: r
     await turn();
   }
   const bytes = (heapBytes() - heap) / keys.length;
-  await replica.close();
+  await replica.close({ discard: true });
   return { us: 1_000 * ms / keys.length, bytes };
 }
 
@@ -187,7 +187,7 @@ async function meet(site: OwnServer, start: string, [own = [], theirs = []]: rea
   const committed = type(ann.text, own, per);
   if (ann.text.toString() !== after(start, own)) throw new Error('Ann has another text');
   await type(bob.text, theirs, per)();
-  await bob.replica.close();
+  await bob.replica.close({ discard: true });
   heapBytes();
 
   let [pause, tick] = [0, performance.now()];
@@ -202,6 +202,6 @@ async function meet(site: OwnServer, start: string, [own = [], theirs = []]: rea
   const ms = ownMs() - since;
   clearInterval(timer);
   const result = { ms, pause_ms: Math.max(pause, performance.now() - tick), mb: (ann.bytes.up + ann.bytes.down) / 1e6, text: ann.text.toString() };
-  await ann.replica.close();
+  await ann.replica.close({ discard: true });
   return result;
 }

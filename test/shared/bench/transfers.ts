@@ -54,7 +54,7 @@ async function settle(url: string, name: string, isForth: (i: number) => boolean
   const replica = await openReplica({ app, storage: memory(), sync, dev: false });
   try {
     const [a, b] = [await replica.open(`${name}-a`), await replica.open(`${name}-b`)];
-    await a.mutate.put({ id: 'money', v: '', others: [b.id] }).until('committed');
+    await a.mutate.put({ id: 'money', v: '', others: [b.id] }).until('decided');
     replica.goOffline();
     const receipts = Array.from({ length: TRANSFERS }, (_, i) => {
       const [from, to] = isForth(i) ? [a, b] : [b, a];
@@ -63,11 +63,11 @@ async function settle(url: string, name: string, isForth: (i: number) => boolean
     await Promise.all(receipts.map((receipt) => receipt.until('saved')));
     const startMs = performance.now();
     replica.goOnline();
-    const outcomes = await Promise.all(receipts.map((receipt) => receipt.until('committed')));
+    const outcomes = await Promise.all(receipts.map((receipt) => receipt.until('decided')));
     if (outcomes.some(({ kind }) => kind !== 'applied')) throw new Error('a transfer was not applied');
     return performance.now() - startMs;
   } finally {
-    await replica.close();
+    await replica.close({ discard: true });
   }
 }
 

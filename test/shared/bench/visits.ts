@@ -29,7 +29,7 @@ async function measure({ url, folder }: OwnServer): Promise<Record<string, numbe
   const link = () => server(url, { token: 'dev:ann' });
   const author = await openReplica({ app, storage: memory(), sync: [link()], dev: false });
   await eachSpace(0, WARM_UP + SPACES, (name) => fill(author, name));
-  await author.close();
+  await author.close({ discard: true });
 
   const metrics: Record<string, number> = {};
   for (const way of ['closed', 'forgotten', 'second_tab'] as const) {
@@ -53,7 +53,7 @@ async function measure({ url, folder }: OwnServer): Promise<Record<string, numbe
     const before = await settledMb(replicas);
     await visitAll(WARM_UP, SPACES);
     metrics[`${way}.growth_mb`] = await settledMb(replicas) - before;
-    for (const replica of replicas) await replica.close();
+    for (const replica of replicas) await replica.close({ discard: true });
   }
   if (Math.max(...Object.values(metrics)) > GROWTH_MB_MAX) {
     throw new Error(`a replica grew by more than ${GROWTH_MB_MAX} MB: ${JSON.stringify(metrics)}`);
@@ -72,7 +72,7 @@ async function eachSpace(
 async function fill(author: Visitor, name: string): Promise<void> {
   const space = await author.open(name);
   await Promise.all(Array.from({ length: ROWS }, (_, i) =>
-    space.mutate.put({ id: `${i}`, v: 'x'.repeat(ROW_CHARS) }).until('committed')));
+    space.mutate.put({ id: `${i}`, v: 'x'.repeat(ROW_CHARS) }).until('decided')));
   space.close();
 }
 
@@ -80,7 +80,7 @@ async function visit(visitor: Visitor, name: string, id: string): Promise<void> 
   const space = await visitor.open(name);
   const items = space.live((tx) => tx.item.all());
   items.subscribe(() => undefined);
-  await space.mutate.put({ id, v: '' }).until('committed');
+  await space.mutate.put({ id, v: '' }).until('decided');
   if (items.get().length <= ROWS) throw new Error(`the rows of '${name}' have not arrived`);
   space.close();
 }

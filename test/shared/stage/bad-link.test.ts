@@ -23,7 +23,7 @@ test('a device commits its updates over a link that keeps breaking', async () =>
   const stage = await Stage.start(app);
   const link = await stage.link({ roundTripMs: 20, bytesPerSecond: 200_000, cutEveryBytes: 12_000 });
   const team = await (await stage.device('ann', { link })).open('team');
-  for (let card = 0; card < 10; card++) await team.mutate.put({ id: `${card}`, title: 'x'.repeat(2_000) }).until('committed');
+  for (let card = 0; card < 10; card++) await team.mutate.put({ id: `${card}`, title: 'x'.repeat(2_000) }).until('decided');
   expect(team.query((tx) => tx.card.all(), { view: 'committed' })).toHaveLength(10);
   expect(link.connections).toBeGreaterThan(1);
 });

@@ -8,12 +8,12 @@ test.each(SERVER_KINDS)('a device follows a restart, a restore and an erasure on
   const team = await (await stage.device('ann')).open('team');
   const cards = () => team.query((tx) => tx.card.all().map(({ id }) => id));
   const photo = await files(team).add(new Blob(['a photo']));
-  await team.mutate.put({ id: 'kept', title: photo }).until('committed');
+  await team.mutate.put({ id: 'kept', title: photo }).until('decided');
   await files(team).stored(photo);
   const backup = await stage.backUp();
 
   await stage.restart();
-  await team.mutate.put({ id: 'lost', title: '' }).until('committed');
+  await team.mutate.put({ id: 'lost', title: '' }).until('decided');
   expect(cards()).toEqual(['kept', 'lost']);
 
   await stage.restore(backup);

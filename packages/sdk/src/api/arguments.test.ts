@@ -6,7 +6,7 @@ import { openReplica } from '../open-replica.js';
 
 const replica = await openReplica({ app, storage: memory() });
 const space = await replica.open('a');
-afterAll(() => replica.close());
+afterAll(() => replica.close({ discard: true }));
 
 const wrong = (value: unknown) => value as never;
 const fn = () => 1;

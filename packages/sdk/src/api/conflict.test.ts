@@ -41,7 +41,7 @@ test('after an upgrade of the app, pending updates and their receipts show the a
   const booked = (await before.open('team')).mutate.book({ id: 'b', place: 'blue' });
   await booked.until('saved');
   const file = await before.exportUnsynced();
-  await before.close();
+  await before.close({ discard: true });
   const after = await openReplica({ app: second, storage });
   const team = await after.open('team');
   const args = { id: 'b', room: 'blue' };
@@ -50,7 +50,7 @@ test('after an upgrade of the app, pending updates and their receipts show the a
   const other = await openReplica({ app: second, storage: memory() });
   const { team: carried = [] } = await other.importUnsynced(file);
   expect(carried.map((receipt) => receipt.args)).toEqual([args]);
-  await Promise.all([after.close(), other.close()]);
+  await Promise.all([after, other].map((one) => one.close({ discard: true })));
 });
 
 test('a conflict has arguments in the form that a retry takes, also after an upgrade of the app', async () => {
@@ -61,8 +61,8 @@ test('a conflict has arguments in the form that a retry takes, also after an upg
   });
   const there = await before.open('team');
   const refused = there.mutate.book({ id: 'b', place: 'blue' });
-  expect(await refused.until('committed')).toMatchObject({ kind: 'rejected' });
-  await before.close();
+  expect(await refused.until('decided')).toMatchObject({ kind: 'rejected' });
+  await before.close({ discard: true });
   expect(() => there.conflicts[0]?.dismiss()).toThrow(expect.objectContaining({ code: 'replica-closed' }));
   const after = await openReplica({ app: second, storage });
   const team = await after.open('team');
@@ -71,5 +71,5 @@ test('a conflict has arguments in the form that a retry takes, also after an upg
   expect(team.receipt(refused.id)?.args).toEqual(conflict?.args);
   if (conflict?.name === 'book') conflict.retry({ ...conflict.args, room: 'green' });
   expect(team.query((tx) => tx.wish.all())).toEqual([{ id: 'b', room: 'green' }]);
-  await after.close();
+  await after.close({ discard: true });
 });

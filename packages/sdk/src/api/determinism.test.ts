@@ -18,7 +18,7 @@ async function spaceWith(dev: boolean, during: (id: string) => unknown, { args =
   const reports: OxbowError[] = [];
   const onReport = (error: OxbowError): void => void reports.push(Object.assign(error, { at: Date.now() }));
   const replica = await openReplica({ app, dev, storage: memory(), onReport });
-  onTestFinished(() => replica.close());
+  onTestFinished(() => replica.close({ discard: true }));
   const space = await replica.open('team');
   return { space, reports, add: (id = 'a') => space.mutate.add({ id }) };
 }

@@ -27,7 +27,7 @@ async function three() {
   };
   const [phone, laptop, bob] = [await opening(), await opening(), await opening()];
   const close = async () => {
-    await Promise.all([phone, laptop, bob].map(({ replica }) => replica.close()));
+    await Promise.all([phone, laptop, bob].map(({ replica }) => replica.close({ discard: true })));
   };
   return { server, phone, laptop, bob, close };
 }
@@ -57,7 +57,7 @@ describe('a session that continues at another replica', () => {
   it('sees its own writes', async () => {
     const { phone, laptop, close } = await three();
     laptop.replica.goOffline();
-    await phone.room.mutate.put(put('mine')).until('committed');
+    await phone.room.mutate.put(put('mine')).until('decided');
     const token = phone.replica.session().token();
     expect(await waited(laptop, token, 'read-your-writes')).toBe('session-behind');
     laptop.replica.goOnline();
@@ -69,7 +69,7 @@ describe('a session that continues at another replica', () => {
   it('knows committed writes by the number of their commit if the server does not list their author', async () => {
     const { phone, laptop, close } = await three();
     laptop.replica.goOffline();
-    await phone.room.mutate.put(put('mine')).until('committed');
+    await phone.room.mutate.put(put('mine')).until('decided');
     const token = phone.replica.session().token().replace(/"wrote":\{"[^"]+"/, '"wrote":{"unlisted"');
     expect(token).toContain('unlisted');
     expect(await waited(laptop, token, 'read-your-writes')).toBe('session-behind');
@@ -96,7 +96,7 @@ describe('a session that continues at another replica', () => {
   it('sees everything that it saw before, also writes of others', async () => {
     const { phone, laptop, bob, close } = await three();
     laptop.replica.goOffline();
-    await bob.room.mutate.put(put('his')).until('committed');
+    await bob.room.mutate.put(put('his')).until('decided');
     await until(() => seen(phone).length === 1, phone);
     const token = phone.replica.session().token();
     // The session has written nothing, so these two guarantees hold without waiting.
@@ -112,7 +112,7 @@ describe('a session that continues at another replica', () => {
   it('writes after everything that it saw before', async () => {
     const { server, phone, laptop, bob, close } = await three();
     laptop.replica.goOffline();
-    await bob.room.mutate.put(put('his')).until('committed');
+    await bob.room.mutate.put(put('his')).until('decided');
     await until(() => seen(phone).length === 1, phone);
     const token = phone.replica.session().token();
     expect(await waited(laptop, token, 'writes-follow-reads')).toBe('session-behind');
@@ -136,7 +136,7 @@ describe('a session that continues at another replica', () => {
     phone.replica.goOnline();
     expect(await waited(laptop, token, 'monotonic-writes', 10_000)).toBe('holds');
     const second = laptop.room.mutate.put({ ...put('x'), shelf: 'second' });
-    await second.until('committed');
+    await second.until('decided');
     expect(server.space('room').primary.entries.map(({ id }) => id)).toEqual([first.id, second.id]);
     await close();
   });

@@ -30,7 +30,7 @@ function spoil(value: unknown): void {
 async function openTeam(storage = memory(), server = new TestServer(app)) {
   const sync = [memoryTransport({ clock: systemClock, accept: server.accept })];
   const replica = await openReplica({ app, dev: false, storage, sync });
-  onTestFinished(() => replica.close());
+  onTestFinished(() => replica.close({ discard: true }));
   return { replica, team: await replica.open('team') };
 }
 
@@ -44,7 +44,7 @@ test.each<[string, (team: Team) => unknown]>([
   const { team } = await openTeam();
   team.mutate.save(dinner());
   expect(() => spoil(valueOf(team))).toThrow(TypeError);
-  await team.mutate.copy('f').until('committed');
+  await team.mutate.copy('f').until('decided');
   expect(() => spoil(valueOf(team))).toThrow(TypeError);
   expect(rowsIn(team)[0]).toEqual(dinner());
 });
@@ -61,8 +61,8 @@ describe('a page in production changes', () => {
     spoil(valueOf(team, team.mutate.save(dinner())));
     const copied = team.mutate.copy('f');
     expect(rowsIn(team)[1]).toEqual({ ...dinner(), id: 'f' });
-    await copied.until('committed');
-    await replica.close();
+    await copied.until('decided');
+    await replica.close({ discard: true });
 
     for (const disk of [storage, memory()]) {
       const { team: later } = await openTeam(disk, server);
@@ -72,7 +72,7 @@ describe('a page in production changes', () => {
 
   test('the arguments of a conflict, and a plain retry still repeats the original call', async () => {
     const { team } = await openTeam();
-    await team.mutate.ask(dinner()).until('committed');
+    await team.mutate.ask(dinner()).until('decided');
     const [conflict] = team.conflicts;
     spoil(conflict?.args);
     expect(conflict?.retry().args).toEqual(dinner());
@@ -85,7 +85,7 @@ test('in production, a row is the same object for queries and watches until it i
   const [first] = rowsIn(team);
   const watched = watch(team, 'event');
   expect(Object(watched.take()).rows[0]).toBe(first);
-  await team.mutate.copy('f').until('committed');
+  await team.mutate.copy('f').until('decided');
   expect(rowsIn(team)[0]).toBe(first);
 
   team.mutate.save({ ...dinner(), title: 'Lunch' });

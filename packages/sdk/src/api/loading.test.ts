@@ -23,5 +23,5 @@ it('a space is not loading during further attempts to reach a server that is dow
   });
   await vi.advanceTimersByTimeAsync(120_000);
   expect(new Set(duringAttempts)).toEqual(new Set([false]));
-  await replica.close();
+  await replica.close({ discard: true });
 });

@@ -41,7 +41,7 @@ beforeEach(async () => {
   server = new TestServer(app);
   replica = await opening();
 });
-afterEach(() => replica.close());
+afterEach(() => replica.close({ discard: true }));
 
 const inMemory = () => [...(replica[INSPECTION] as Inspection).host.machine.spaces.keys()];
 const dropped = () => vi.waitFor(() => expect(inMemory()).toEqual([]), WAIT);
@@ -79,10 +79,10 @@ describe('space.close()', () => {
     replica.goOnline();
     await dropped();
     const other = await replica.open('other');
-    await other.mutate.put(put('y')).until('committed');
+    await other.mutate.put(put('y')).until('decided');
     expect(pending.at(-1)).toBe(0);
     const calls = pending.length;
-    await other.mutate.put(put('z')).until('committed');
+    await other.mutate.put(put('z')).until('decided');
     expect(pending).toHaveLength(calls);
   });
 
@@ -98,7 +98,7 @@ describe('space.close()', () => {
     replica.goOnline();
     const before = await replica.open('room');
     const receipt = before.mutate.put(put('x'));
-    await receipt.until('committed');
+    await receipt.until('decided');
     before.close();
     await dropped();
     expect(() => receipt.undo()).toThrow(closed);
@@ -118,13 +118,13 @@ describe('space.close()', () => {
   it('leaves what was written there in the session token', async () => {
     replica.goOnline();
     const room = await replica.open('room');
-    await room.mutate.put(put('x')).until('committed');
+    await room.mutate.put(put('x')).until('decided');
     room.close();
     await dropped();
     const other = await opening();
     await expect(other.session().waitFor(replica.session().token(), { timeoutMs: 10 }))
       .rejects.toMatchObject({ code: 'session-behind' });
-    await other.close();
+    await other.close({ discard: true });
   });
 
   it('is not needed after an `open` that was aborted', async () => {
@@ -146,8 +146,8 @@ describe('space.close()', () => {
     const other = await opening();
     other.goOnline();
     const receipts = Object.values(await other.importUnsynced(await replica.exportUnsynced())).flat();
-    const outcomes = await Promise.all(receipts.map((receipt) => receipt.until('committed')));
+    const outcomes = await Promise.all(receipts.map((receipt) => receipt.until('decided')));
     expect(outcomes).toEqual(names.map(() => ({ kind: 'applied' })));
-    await other.close();
+    await other.close({ discard: true });
   });
 });

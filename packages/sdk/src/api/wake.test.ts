@@ -26,7 +26,7 @@ it('wake connects at once, without waiting for the next attempt', async () => {
   const { replica, stageSoon } = await waiting();
   replica.wake();
   expect(await stageSoon()).toBe('committed');
-  await replica.close();
+  await replica.close({ discard: true });
 });
 
 it('wake does not undo goOffline, and does nothing after close', async () => {
@@ -34,7 +34,7 @@ it('wake does not undo goOffline, and does nothing after close', async () => {
   replica.goOffline();
   replica.wake();
   expect(await stageSoon()).toBe('saved');
-  await replica.close();
+  await replica.close({ discard: true });
   replica.wake();
   expect(await stageSoon()).toBe('saved');
 });

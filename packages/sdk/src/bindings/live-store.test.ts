@@ -29,7 +29,7 @@ beforeEach(() => {
   server = new TestServer(app);
   replicas = [];
 });
-afterEach(() => Promise.all(replicas.map((replica) => replica.close())));
+afterEach(() => Promise.all(replicas.map((replica) => replica.close({ discard: true }))));
 
 it('a query without listeners is current after own writes, commits, rebases and a full transfer', async () => {
   const [ann, bob] = await Promise.all([opened(), opened()]);
@@ -50,13 +50,13 @@ it('a query without listeners is current after own writes, commits, rebases and 
   const moved = bob.space.mutate.place(place('b1'));
   check();
   ann.replica.goOnline();
-  for (const id of ['a1', 'a2']) await ann.space.mutate.place(place(id)).until('committed');
+  for (const id of ['a1', 'a2']) await ann.space.mutate.place(place(id)).until('decided');
   // Bob has missed too much, so he gets all rows anew, below his own unsent updates.
   server.space('room').keptFrom = 1;
   bob.replica.goOnline();
-  await moved.until('committed');
+  await moved.until('decided');
   check();
-  await ann.space.mutate.remove({ id: 'a1' }).until('committed');
+  await ann.space.mutate.remove({ id: 'a1' }).until('decided');
   await vi.waitFor(() => expect(bob.space.query((tx) => tx.item.has('a1'))).toBe(false));
   check();
   expect(seen).toContain('tentative b1@x');
@@ -70,7 +70,7 @@ it('a query without listeners is current after a full transfer with nothing wait
   expect(store.get()).toBe(0);
   ann.replica.goOnline();
   for (const id of ['a1', 'a2']) {
-    await ann.space.mutate.put({ id, shelf: 'x', rank: 1 }).until('committed');
+    await ann.space.mutate.put({ id, shelf: 'x', rank: 1 }).until('decided');
   }
   server.space('room').keptFrom = 2;
   bob.replica.goOnline();

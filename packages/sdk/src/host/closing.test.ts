@@ -12,7 +12,7 @@ import { tabs } from '../features/tabs/tabs.js';
 const opening = () => openReplica({ app, storage: memory(), onReport: () => undefined });
 let replica: Awaited<ReturnType<typeof opening>>;
 beforeEach(async () => { replica = await opening(); });
-afterEach(() => replica.close());
+afterEach(() => replica.close({ discard: true }));
 
 const put = { id: 'a', shelf: 'a', rank: 1 };
 const elsewhere = JSON.stringify({
@@ -24,7 +24,7 @@ type Wait = (signal: AbortSignal) => Promise<unknown>;
 const waits: Readonly<Record<string, Wait>> = {
   'receipt.until': async (signal) => {
     const room = await replica.open('room');
-    await room.mutate.put(put).until('committed', { signal });
+    await room.mutate.put(put).until('decided', { signal });
   },
   'space.read': async (signal) => {
     await (await replica.open('room')).read(() => 1, { signal });
@@ -69,7 +69,7 @@ describe('a call that waits', () => {
     const receipt = room.mutate.put(put);
     expect(await receipt.until('saved', { signal: aborting.signal })).toEqual({ kind: 'applied' });
     expect(getEventListeners(aborting.signal, 'abort')).toEqual([]);
-    const ended = receipt.until('committed', { signal: aborting.signal });
+    const ended = receipt.until('decided', { signal: aborting.signal });
     aborting.abort();
     await expect(ended).rejects.toMatchObject({ name: 'AbortError' });
     expect(room.pending()).toHaveLength(1);
@@ -86,7 +86,7 @@ describe('a call that waits', () => {
     await expect(ended).rejects.toBe('too slow');
     goOn();
     await new Promise((later) => setTimeout(later));
-    await (await openReplica({ app, storage })).close();
+    await (await openReplica({ app, storage })).close({ discard: true });
   });
 
   it('stops the work that it had begun when its signal is aborted', async () => {

@@ -47,10 +47,10 @@ describe('space.read', () => {
     const [ann, bob] = await Promise.all([opening(single(server)), opening(single(server))]);
     const [atAnn, atBob] = await Promise.all([ann.open('room'), bob.open('room')]);
     for (let i = 0; i < 20; i++) {
-      await atAnn.mutate.put(put(`x${i}`)).until('committed');
+      await atAnn.mutate.put(put(`x${i}`)).until('decided');
       expect(await atBob.read((tx) => tx.item.has(`x${i}`))).toBe(true);
     }
-    await Promise.all([ann.close(), bob.close()]);
+    await Promise.all([ann, bob].map((one) => one.close({ discard: true })));
   });
 
   it('does not see own updates that are not committed yet', async () => {
@@ -61,7 +61,7 @@ describe('space.read', () => {
     room.mutate.put(put('x'));
     expect(await room.read((tx) => tx.item.all())).toEqual([]);
     expect(room.query((tx) => tx.item.has('x'))).toBe(true);
-    await ann.close();
+    await ann.close({ discard: true });
   });
 
   it('fails after the timeout if it is offline or the server does not answer', async () => {
@@ -74,7 +74,7 @@ describe('space.read', () => {
     expect(await code(room.read((tx) => tx.item.all(), { timeoutMs: 20 }))).toBe('read-unavailable');
     server.isSilentAboutReads = false;
     expect(await room.read((tx) => tx.item.all())).toEqual([]);
-    await ann.close();
+    await ann.close({ discard: true });
   });
 
   it('waits offline, and succeeds if the connection returns in time', async () => {
@@ -84,7 +84,7 @@ describe('space.read', () => {
     const read = room.read((tx) => tx.item.all().length);
     ann.goOnline();
     expect(await read).toBe(0);
-    await ann.close();
+    await ann.close({ discard: true });
   });
 
   it('throws the errors of the query, and ends when the replica is closed', async () => {
@@ -94,7 +94,7 @@ describe('space.read', () => {
     await expect(room.read(() => { throw new Error('As told.'); })).rejects.toThrow('As told.');
     server.isSilentAboutReads = true;
     const read = code(room.read((tx) => tx.item.all()));
-    await ann.close();
+    await ann.close({ discard: true });
     expect(await read).toBe('replica-closed');
     expect(await code(room.read((tx) => tx.item.all()))).toBe('replica-closed');
   });
@@ -110,7 +110,7 @@ describe('a replica connected to a service of several nodes', () => {
     a.refuseHello = () => ({ code: 'not-leader', message: 'B leads.', retryMs: 100, redirect: B });
     const ann = await opening(transport);
     const room = await ann.open('room');
-    await room.mutate.put(put('x')).until('committed');
+    await room.mutate.put(put('x')).until('decided');
     expect(dialled).toEqual([A, B]);
     expect(ann.health.links).toEqual([{ transport: 'cluster', state: 'live', address: B }]);
 
@@ -129,7 +129,7 @@ describe('a replica connected to a service of several nodes', () => {
     expect(await room.read((tx) => tx.item.all().map(({ id }) => id))).toEqual(['x', 'y']);
     expect(a.space('room').primary.csn).toBe(2);
     expect(new Set(dialled)).toEqual(new Set([A, B]));
-    await ann.close();
+    await ann.close({ discard: true });
   });
 
   it('repeats a read at the next leader after a failover', async () => {
@@ -137,12 +137,12 @@ describe('a replica connected to a service of several nodes', () => {
     const { transport } = nodes({ [A]: a, [B]: b });
     const ann = await opening(transport);
     const room = await ann.open('room');
-    await room.mutate.put(put('x')).until('committed');
+    await room.mutate.put(put('x')).until('decided');
     a.isSilentAboutReads = true;
     const read = room.read((tx) => tx.item.has('x'));
     b.adopt(a);
     a.stop();
     expect(await read).toBe(true);
-    await ann.close();
+    await ann.close({ discard: true });
   });
 });

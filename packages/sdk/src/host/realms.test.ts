@@ -52,12 +52,12 @@ test('values of another realm work in arguments, rows, keys, results and options
   const day = elsewhere<Date>('new Date(86400000)');
   expect(events.query((tx) => tx.event.index('byDay').get(day).all())).toEqual([OURS, { ...OURS, id: 'b' }]);
   expect(events.query((tx) => tx.event.get('a'))?.day).toBeInstanceOf(Date);
-  await replica.close();
+  await replica.close({ discard: true });
   // The stored data is the same as for values of our own realm.
   replica = await openReplica({ app, storage });
   events = await replica.open('team');
   expect(events.query((tx) => tx.event.get('a'))).toEqual(OURS);
-  await replica.close();
+  await replica.close({ discard: true });
 });
 
 test('a live query does not call back if the values of another realm are equal', async () => {
@@ -70,14 +70,14 @@ test('a live query does not call back if the values of another realm are equal',
   expect(told).toBe(1);
   await events.mutate.add({ ...OURS, id: 'missing', tags: [] }).until('saved');
   expect(told).toBe(1);
-  await replica.close();
+  await replica.close({ discard: true });
 });
 
 test('the message of an error from another realm is reported', async () => {
   const replica = await openReplica({ app, storage: memory(), onReport: () => undefined });
   const events = await replica.open('team');
   expect(events.mutate.refuse({}).outcome).toMatchObject({ detail: { message: 'too late' } });
-  await replica.close();
+  await replica.close({ discard: true });
 });
 
 test.each([
@@ -90,5 +90,5 @@ test.each([
   const events = await replica.open('team');
   const add = (): unknown => events.mutate.add({ ...OURS, tags: elsewhere(text) });
   expect(add).toThrow(expect.objectContaining({ code: 'bad-value' } satisfies Partial<OxbowError>) as Error);
-  await replica.close();
+  await replica.close({ discard: true });
 });

@@ -37,7 +37,7 @@ const opening = () => openReplica({
 });
 let replica: Awaited<ReturnType<typeof opening>>;
 beforeEach(async () => { replica = await opening(); });
-afterEach(() => replica.close());
+afterEach(() => replica.close({ discard: true }));
 
 /** Resolves when the condition on the health is true. */
 const becomes = async (condition: () => boolean): Promise<void> => {
@@ -57,7 +57,7 @@ it('an update in a read-only space says why it waits, can be undone, and is sent
   expect(receipt()).toMatchObject({ stage: 'saved', stalled: { code: 'forbidden' } });
   expect(before.health.stalled).toEqual({ code: 'forbidden', message: 'You may only read.' });
 
-  await replica.close();
+  await replica.close({ discard: true });
   replica = await opening();
   const room = await replica.open('room');
   const kept = room.receipt(id);

@@ -19,7 +19,7 @@ const NOWHERE = `oxfile:1:${'0'.repeat(64)}`;
 
 async function opened() {
   const replica = await openReplica({ app, storage: memory(), offline: true });
-  onTestFinished(() => replica.close());
+  onTestFinished(() => replica.close({ discard: true }));
   const team = await replica.open('team');
   team.mutate.put('a');
   const page = newPage();
@@ -96,7 +96,7 @@ it('a cleanup can take the tab off the list after the space or the replica was c
   team.close();
   team.presence.set(undefined);
   expect(() => team.presence.set('back')).toThrow(expect.objectContaining({ code: 'space-not-open' }));
-  await replica.close();
+  await replica.close({ discard: true });
   other.presence.set(undefined);
   expect(() => other.presence.set('back')).toThrow(expect.objectContaining({ code: 'replica-closed' }));
 });

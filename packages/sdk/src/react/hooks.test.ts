@@ -20,13 +20,13 @@ beforeEach(async () => {
 });
 afterEach(async () => {
   vi.useRealTimers();
-  await replica.close();
+  await replica.close({ discard: true });
 });
 
 const place = (id: string) => ({ ...item(id), orElse: [], insist: false });
 const committed = (...receipts: Receipt[]) => settled(async () => {
   replica.goOnline();
-  await Promise.all(receipts.map((receipt) => receipt.until('committed')));
+  await Promise.all(receipts.map((receipt) => receipt.until('decided')));
 });
 
 describe('useReceipt', () => {
@@ -63,8 +63,8 @@ describe('usePending and useConflicts', () => {
     const other = await openShelves(server);
     const there = await other.open('room');
     other.goOnline();
-    for (const id of ['o1', 'o2']) await there.mutate.place(place(id)).until('committed');
-    await other.close();
+    for (const id of ['o1', 'o2']) await there.mutate.place(place(id)).until('decided');
+    await other.close({ discard: true });
     const receipts: Receipt[] = [];
     await settled(() => { receipts.push(space.mutate.place(place('x'))); });
     expect(page.text()).toBe('{"pending":["place"],"conflicts":[]}');

@@ -17,14 +17,14 @@ beforeEach(async () => {
   replica.goOnline();
   for (const name of ['p', 'q', 'r']) {
     const space = await replica.open(name);
-    await space.mutate.put(item(name)).until('committed');
+    await space.mutate.put(item(name)).until('decided');
     space.close();
   }
   await holds();
 });
 afterEach(async () => {
   vi.useRealTimers();
-  await replica.close();
+  await replica.close({ discard: true });
 });
 
 const inMemory = () => [...(replica[INSPECTION] as Inspection).host.machine.spaces.keys()];

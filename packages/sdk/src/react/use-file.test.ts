@@ -12,7 +12,7 @@ it('useFile shows a file when it has come, never under another id, and releases 
   const open = async () => {
     const app = { ...shelfApp, files: {} };
     const replica = await openReplica({ app, storage: memory(), offline: true });
-    onTestFinished(() => replica.close());
+    onTestFinished(() => replica.close({ discard: true }));
     return files(await replica.open('room'));
   };
   const [photos, elsewhere] = [await open(), await open()];
@@ -50,7 +50,7 @@ it('useFile shows a file when it has come, never under another id, and releases 
 
 it('useFile replaces an address that has ended, and keeps it until it has a new one', async () => {
   const replica = await openReplica({ app: { ...shelfApp, files: {} }, storage: memory() });
-  onTestFinished(() => replica.close());
+  onTestFinished(() => replica.close({ discard: true }));
   const photos = files(await replica.open('room'));
   const id = await photos.add(new Uint8Array(1));
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date'] });

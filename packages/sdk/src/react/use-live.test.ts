@@ -13,7 +13,7 @@ beforeEach(async () => {
   replica = await openShelves();
   space = await replica.open('room');
 });
-afterEach(() => replica.close());
+afterEach(() => replica.close({ discard: true }));
 
 /** Counts the live queries that were opened on the space, and those that are still open. */
 function lives(of: ShelfSpace) {
@@ -249,7 +249,7 @@ describe('useLive', () => {
     expect(page.text()).toBe('0');
     await settled(async () => {
       replica.goOnline();
-      await space.pending()[0]?.receipt?.until('committed');
+      await space.pending()[0]?.receipt?.until('decided');
     });
     expect(page.text()).toBe('1');
     await page.unmount();

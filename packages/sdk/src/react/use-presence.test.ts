@@ -19,7 +19,7 @@ function browser() {
   return async () => {
     const driver = locks.tab((task) => void setTimeout(task));
     const replica = await openReplica({ app, storage, sync: [tabs({ driver })], user: 'ann' });
-    onTestFinished(() => replica.close());
+    onTestFinished(() => replica.close({ discard: true }));
     return { driver, replica, team: await replica.open('team') };
   };
 }
@@ -61,7 +61,7 @@ it('each tab has its own entry, which outlasts the leader tab and ends with its 
     team.presence.set({ cell: `${cell}` });
   }
   await becomes(() => cellsIn(third.team), '0,1');
-  await leaderTab.replica.close();
+  await leaderTab.replica.close({ discard: true });
   second.team.presence.set({ cell: 'moved' });
   await becomes(() => cellsIn(third.team), 'moved');
   await becomes(() => cellsIn(second.team), '2');
@@ -80,7 +80,7 @@ it('the entry of a tab that ends without a word goes when its locks are free', a
 
 it('an app without presence is told what to declare', async () => {
   const replica = await openShelves();
-  onTestFinished(() => replica.close());
+  onTestFinished(() => replica.close({ discard: true }));
   const space = await replica.open('team');
   expect(() => space.presence).toThrow(expect.objectContaining({ code: 'presence-missing' }));
 });

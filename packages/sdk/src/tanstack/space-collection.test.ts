@@ -33,7 +33,7 @@ beforeEach(async () => {
   replicas = [];
   space = await (await opened()).open('room');
 });
-afterEach(() => Promise.all(replicas.map((replica) => replica.close())));
+afterEach(() => Promise.all(replicas.map((replica) => replica.close({ discard: true }))));
 
 const item = (id: string, shelf = 'a', rank = 1): Item => ({ id, shelf, rank });
 const place = (row: Item, orElse: string[] = []) => ({ ...row, orElse, insist: false });
@@ -83,11 +83,11 @@ describeBoth('a collection over a space', () => {
     expect(rows()).toEqual(['x@a']);
     const there = await opened();
     there.goOnline();
-    await (await there.open('room')).mutate.put(item('y', 'b')).until('committed');
+    await (await there.open('room')).mutate.put(item('y', 'b')).until('decided');
     replicas[0]?.goOnline();
-    await space.mutate.put(item('z', 'c')).until('committed');
+    await space.mutate.put(item('z', 'c')).until('decided');
     await vi.waitFor(() => expect(rows()).toEqual(['x@a', 'y@b', 'z@c']));
-    await space.mutate.remove({ id: 'x' }).until('committed');
+    await space.mutate.remove({ id: 'x' }).until('decided');
     await vi.waitFor(() => expect(rows()).toEqual(['y@b', 'z@c']));
     stop();
   });
@@ -157,14 +157,14 @@ describeBoth('a collection over a space', () => {
     const there = await opened();
     there.goOnline();
     const other = await there.open('room');
-    for (const id of ['o1', 'o2']) await other.mutate.place(place(item(id, 'full'))).until('committed');
+    for (const id of ['o1', 'o2']) await other.mutate.place(place(item(id, 'full'))).until('decided');
     const collection = items({ insert: (mutate, row) => mutate.place(place(row)) });
     const { rows, stop } = watched(collection);
     const transaction = collection.insert(item('x', 'full'));
     await transaction.isPersisted.promise;
     expect(rows()).toEqual(['x@full']);
     replicas[0]?.goOnline();
-    await receiptsOf(transaction)[0]?.until('committed');
+    await receiptsOf(transaction)[0]?.until('decided');
     await vi.waitFor(() => expect(rows()).toEqual(['o1@full', 'o2@full']));
     expect(space.conflicts.map(({ outcome }) => outcome.kind)).toEqual(['rejected']);
     stop();
@@ -227,7 +227,7 @@ describeBoth('a collection on a device that has no rows of the space yet', () =>
   /** The server has a row and does not send it yet. */
   const loading = async () => {
     const there = await opened({ offline: false });
-    await (await there.open('room')).mutate.put(item('x')).until('committed');
+    await (await there.open('room')).mutate.put(item('x')).until('decided');
     server.space('room').isTelling = false;
     const replica = await newDevice();
     const collection = items();
@@ -304,8 +304,8 @@ describeBoth('a live query of TanStack over collections of a space', () => {
 describeBoth('a collection over many spaces', () => {
   it('is ready when all spaces are here, and writes each row to its own space', async () => {
     const other = await opened({ offline: false });
-    await (await other.open('a')).mutate.put(item('x', 'a')).until('committed');
-    await (await other.open('b')).mutate.put(item('y', 'b')).until('committed');
+    await (await other.open('a')).mutate.put(item('x', 'a')).until('decided');
+    await (await other.open('b')).mutate.put(item('y', 'b')).until('decided');
     server.refuseOpen = (name) => (name === 'c' ? { code: 'forbidden', message: 'No.' } : undefined);
     const replica = await openReplica({
       app, storage: memory(), onReport: () => undefined,
@@ -366,7 +366,7 @@ describeBoth('after a logout', () => {
     space.mutate.place(place(item('secret')));
     const items = createCollection(spaceCollection({ space, ...source() }));
     await items.preload();
-    await replicas[0]?.close();
+    await replicas[0]?.close({ discard: true });
     expect(items.size).toBe(1);
     space.withdrawal.begin((error) => { throw error; });
     expect(items.size).toBe(0);

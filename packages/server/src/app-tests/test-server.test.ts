@@ -80,7 +80,7 @@ test.each(['eve', 'backend'])('the stranger %s reads and writes only while a row
 
 test('settle waits for files and for closed spaces, and passes over a closed device', async () => {
   const { server, ann, bob } = await start();
-  await bob.replica.close();
+  await bob.replica.close({ discard: true });
   await files(ann.team).add(new Blob(['photo']));
   const other = await ann.replica.open('other');
   const receipt = other.mutate.add({ id: 'a' });

@@ -26,10 +26,10 @@ test('an operator lists, exports and deletes a space, and no later backup has a 
     for (const name of ['home/ann', 'team']) {
       const opened = await replica.open(name);
       for (let i = 0; i < 5; i++) {
-        await opened.mutate.put({ id: `i${i}`, text: `${name} wrote ${i}` }).until('committed');
+        await opened.mutate.put({ id: `i${i}`, text: `${name} wrote ${i}` }).until('decided');
       }
     }
-    await replica.close();
+    await replica.close({ discard: true });
     await running.end('SIGTERM');
 
     expect((await space('list')).out).toMatch(/home\/ann +5 [^]*team +5 /);

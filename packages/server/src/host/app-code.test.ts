@@ -60,7 +60,7 @@ function site() {
     const replica = await openReplica({
       app: deviceApp, dev: false, storage: memory(), sync: [server(url, { token: 'ann' })], onReport: () => undefined,
     });
-    onTestFinished(() => replica.close());
+    onTestFinished(() => replica.close({ discard: true }));
     return { node, replica };
   };
   return { serve, events: (event: string) => logged.filter((line) => line['event'] === event) };
@@ -83,9 +83,9 @@ test('an endless migration closes its space and converts no row wrongly, until t
   const { serve, events } = site();
   const first = await serve(appOf(1));
   for (const [space, id] of [['open/bad', 'a'], ['open/bad', 'bad'], ['open/good', 'a']] as const) {
-    await (await first.replica.open(space)).mutate.put({ id, text: id }).until('committed');
+    await (await first.replica.open(space)).mutate.put({ id, text: id }).until('decided');
   }
-  await Promise.all([first.replica.close(), first.node.close()]);
+  await Promise.all([first.replica.close({ discard: true }), first.node.close()]);
 
   const second = await serve(appOf(2));
   const textsIn = async ({ replica }: typeof second, space: string) =>
@@ -95,7 +95,7 @@ test('an endless migration closes its space and converts no row wrongly, until t
   await expect.poll(() => events('app-code-stopped').at(-1)).toMatchObject({ what: 'migration', space: 'open/bad', name: 'note' });
   expect(await textsIn(second, 'open/good')).toEqual(['a!']);
   expect(events('space-migrated')).toMatchObject([{ space: 'open/good' }]);
-  await Promise.all([second.replica.close(), second.node.close()]);
+  await Promise.all([second.replica.close({ discard: true }), second.node.close()]);
 
   isEndless = false;
   expect(await textsIn(await serve(appOf(2)), 'open/bad')).toEqual(['a!', 'bad!']);
@@ -106,8 +106,8 @@ test('a slow migration takes many turns, in which another space commits, and its
   const ids = Array.from({ length: 300 }, (_, id) => `n${id}`);
   const first = await serve(appOf(1));
   const { mutate } = await first.replica.open('open/large');
-  await Promise.all(ids.map((id) => mutate.put({ id, text: '' }).until('committed')));
-  await Promise.all([first.replica.close(), first.node.close()]);
+  await Promise.all(ids.map((id) => mutate.put({ id, text: '' }).until('decided')));
+  await Promise.all([first.replica.close({ discard: true }), first.node.close()]);
 
   // Rows are slow until the other space has its commit. In one turn, all of them would be.
   let [migrated, migratedAtCommit] = [0, Infinity];
@@ -119,9 +119,9 @@ test('a slow migration takes many turns, in which another space commits, and its
   const app = appOf(2, { tables: { note: table<Note>()({ key: 'id', migrate: { 2: slowly } }) } });
   const { replica } = await serve(app, false, app);
   const large = await replica.open('open/large');
-  const written = large.mutate.put({ id: 'z', text: '!' }).until('committed');
+  const written = large.mutate.put({ id: 'z', text: '!' }).until('decided');
   await expect.poll(() => migrated).toBeGreaterThan(0);
-  await (await replica.open('open/small')).mutate.put({ id: 'a', text: '' }).until('committed');
+  await (await replica.open('open/small')).mutate.put({ id: 'a', text: '' }).until('decided');
   migratedAtCommit = migrated;
   expect(migratedAtCommit).toBeLessThan(ids.length);
   expect(await written).toEqual({ kind: 'applied' });
@@ -136,10 +136,10 @@ test('a rewind migrates the rows of the past, although all of them together exce
   const ids = Array.from({ length: 40 }, (_, id) => `n${id}`);
   const first = await serve(appOf(1));
   const { mutate } = await first.replica.open('open/a');
-  await Promise.all(ids.map((id) => mutate.put({ id, text: 'then' }).until('committed')));
+  await Promise.all(ids.map((id) => mutate.put({ id, text: 'then' }).until('decided')));
   await sleep(5);
   const atUs = Date.now() * 1_000;
-  await Promise.all([first.replica.close(), first.node.close()]);
+  await Promise.all([first.replica.close({ discard: true }), first.node.close()]);
 
   let isSlow = false;
   const slowly = (row: Note): Note => {
@@ -148,7 +148,7 @@ test('a rewind migrates the rows of the past, although all of them together exce
   };
   const { node, replica } = await serve(appOf(2, { tables: { note: table<Note>()({ key: 'id', migrate: { 2: slowly } }) } }));
   const space = await replica.open('open/a');
-  await space.mutate.put({ id: 'n0', text: 'now' }).until('committed');
+  await space.mutate.put({ id: 'n0', text: 'now' }).until('decided');
   isSlow = true;
   const answer = await fetch(`http://127.0.0.1:${node.address?.port}/cluster/space/rewind?name=open/a&at=${atUs}`, {
     method: 'POST', headers: { authorization: `Bearer ${ADMIN_TOKEN}` },
@@ -163,7 +163,7 @@ test('in development, a stopped mutation leaves the global functions as they wer
   const functions = (): unknown[] => [Date, Reflect.get(Math, 'random'), globalThis.setTimeout];
   const before = functions();
   isEndless = true;
-  expect(await (await replica.open('open/a')).mutate.spin(null).until('committed')).toMatchObject({ code: 'limit-exceeded' });
+  expect(await (await replica.open('open/a')).mutate.spin(null).until('decided')).toMatchObject({ code: 'limit-exceeded' });
   expect(functions().map((one, at) => one === before[at])).toEqual([true, true, true]);
 });
 
@@ -171,7 +171,7 @@ test('in production, a mutation that throws is logged once and counted by its co
   const { serve, events } = site();
   const { node, replica } = await serve(appOf(1));
   const { mutate } = await replica.open('open/a');
-  await Promise.all([1, 2, 3].map(() => mutate.fail(null).until('committed')));
+  await Promise.all([1, 2, 3].map(() => mutate.fail(null).until('decided')));
   expect(events('update-failed')).toMatchObject([{ code: 'mutation-failed', mutation: 'fail', user: 'ann', space: 'open/a', reason: expect.stringContaining('JSON') as string }]);
   expect(events('app-code-failed')).toEqual([
     { event: 'app-code-failed', what: 'mutation', name: 'fail', space: 'open/a', user: 'ann', error: expect.any(SyntaxError) },
@@ -184,7 +184,7 @@ test('in production, a mutation that throws is logged once and counted by its co
 test('in production, a rejection that is not returned fails the update, and is logged once', async () => {
   const { serve, events } = site();
   const { mutate } = await (await serve(appOf(1))).replica.open('open/a');
-  const [, forgotten] = await Promise.all([mutate.refuse(null), mutate.forget(null), mutate.forget(null)].map((one) => one.until('committed')));
+  const [, forgotten] = await Promise.all([mutate.refuse(null), mutate.forget(null), mutate.forget(null)].map((one) => one.until('decided')));
   expect(forgotten).toMatchObject({ kind: 'rejected', code: 'mutation-failed', detail: { code: 'rejection-unused' } });
   expect(events('update-failed')).toMatchObject([{ mutation: 'forget', reason: expect.stringContaining("return reject('full')") as string }]);
 });

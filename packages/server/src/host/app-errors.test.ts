@@ -40,7 +40,7 @@ async function site() {
   const device = async (user: string) => {
     const onReport = (error: OxbowError) => void reports.push(error);
     const replica = await openReplica({ app, dev: false, storage: memory(), onReport, sync: [server(url, { token: user })] });
-    onTestFinished(() => replica.close());
+    onTestFinished(() => replica.close({ discard: true }));
     return replica;
   };
   const failures = () => lines.map((line) => JSON.parse(line)).filter(({ event }) => event === 'app-code-failed');
@@ -55,9 +55,9 @@ test('a mutation that throws is reported once on each side, however often it run
   const [anns, bobs] = [await ann.open('open/a'), await bob.open('open/a')];
   ann.goOffline();
   const receipts = [anns.mutate.fail('personal'), anns.mutate.fail('personal')];
-  await bobs.mutate.put({ id: 'causes a rebase' }).until('committed');
+  await bobs.mutate.put({ id: 'causes a rebase' }).until('decided');
   ann.goOnline();
-  await Promise.all(receipts.map((receipt) => receipt.until('committed')));
+  await Promise.all(receipts.map((receipt) => receipt.until('decided')));
 
   expect(reports).toMatchObject([{ code: 'mutation-failed', cause: error }]);
   expect(failures()).toMatchObject([{ what: 'mutation', name: 'fail', user: 'ann', space: 'open/a', error }]);
@@ -67,7 +67,7 @@ test('a mutation that throws is reported once on each side, however often it run
 test('a query, a report and an access rule that throw leave their stacks in the log', async () => {
   const { device, failures } = await site();
   const ann = await device('ann');
-  await (await ann.open('open/a')).mutate.put({ id: 'a' }).until('committed');
+  await (await ann.open('open/a')).mutate.put({ id: 'a' }).until('decided');
   await expect(fetchQuery(ann, 'broken', { spaces: ['open/b'] })).rejects.toMatchObject({ code: 'query-failed' });
   await expect(runReport(ann, 'broken', { spaces: 'open/*' })).rejects.toMatchObject({ code: 'report-failed' });
   await ann.open('asked');

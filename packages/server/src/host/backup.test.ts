@@ -43,14 +43,14 @@ test('a client of a server that was restored from a backup keeps its unsent upda
     app, storage: memory(), sync: [server(first.url, { token: 'dev:ann' })],
   });
   const team = await replica.open('team');
-  await team.mutate.put({ id: '1', text: 'before' }).until('committed');
+  await team.mutate.put({ id: '1', text: 'before' }).until('decided');
 
   await expect(backup('--url', first.http, '--to', folder, '--admin-token-file', tokenFile('wrong'.repeat(10))))
     .rejects.toMatchObject({ code: 'admin-unauthorized', message: expect.stringMatching(/^Give the admin token/) as string });
   const file = join(folder, 'team.backup');
   await backup('--url', first.http, '--to', file, '--admin-token-file', tokenFile(TOKEN));
 
-  await team.mutate.put({ id: '2', text: 'after the backup' }).until('committed');
+  await team.mutate.put({ id: '2', text: 'after the backup' }).until('decided');
   replica.goOffline();
   const unsent = team.mutate.put({ id: '3', text: 'never sent' });
   await first.server.close();
@@ -64,10 +64,10 @@ test('a client of a server that was restored from a backup keeps its unsent upda
   expect(team.conflicts).toMatchObject([{
     name: 'put', args: { id: '2' }, outcome: { kind: 'rolled-back', was: { kind: 'applied' } },
   }]);
-  await team.conflicts[0]?.retry().until('committed');
+  await team.conflicts[0]?.retry().until('decided');
   expect(team.query((tx) => tx.item.has('2'), { view: 'committed' })).toBe(true);
   expect(team.conflicts).toEqual([]);
-  await replica.close();
+  await replica.close({ discard: true });
 });
 
 function tokenFile(token: string): string {

@@ -73,7 +73,7 @@ async function mounted(host: (sync: OxbowServer) => Server | Promise<Server>, lo
   const open = async (user: string) => {
     const transport = server(`ws://127.0.0.1:${port}/sync`, { token: `dev:${user}` });
     const replica = await openReplica({ app, user, storage: memory(), sync: [transport], onReport: () => undefined });
-    onTestFinished(() => replica.close());
+    onTestFinished(() => replica.close({ discard: true }));
     return replica.open('home');
   };
   return { sync, web, port, open, get: (path: string) => fetch(`http://127.0.0.1:${port}${path}`) };
@@ -86,7 +86,7 @@ test.each(Object.entries(HOSTS))('in %s it syncs rows and files, and leaves all 
   const [ann, bob] = [await open('ann'), await open('bob')];
   const bytes = new Uint8Array(1_200_000).fill(7);
   const id = await files(ann).add(bytes);
-  await ann.mutate.put({ id }).until('committed');
+  await ann.mutate.put({ id }).until('decided');
   await files(ann).stored(id);
   await expect.poll(() => bob.query((tx) => tx.photo.all())).toEqual([{ id }]);
   expect(Buffer.from(await (await files(bob).blob(id)).arrayBuffer()).equals(bytes)).toBe(true);
@@ -101,7 +101,7 @@ test.each(Object.entries(HOSTS))('in %s it syncs over HTTP if no WebSocket gets 
   web.removeAllListeners('upgrade').on('upgrade', (_request, socket) => socket.destroy());
   await sync.listen();
   const ann = await open('ann');
-  await ann.mutate.put({ id: 'roof' }).until('committed');
+  await ann.mutate.put({ id: 'roof' }).until('decided');
   expect(ann.health.links[0]?.via).toBe('http');
 });
 
@@ -126,7 +126,7 @@ test('one check in both listeners keeps a client out until it passes the check',
   await expect.poll(() => [...refused], { timeout: 20_000 }).toEqual(['GET', 'POST']);
   expect(events).not.toContain('client-connected');
   hasSession = true;
-  await ann.mutate.put({ id: 'roof' }).until('committed');
+  await ann.mutate.put({ id: 'roof' }).until('decided');
   expect(events).toContain('client-connected');
 });
 
@@ -138,7 +138,7 @@ test('Fastify closes while a device is connected', async () => {
   });
   await sync.listen();
   const ann = await open('ann');
-  await ann.mutate.put({ id: 'roof' }).until('committed');
+  await ann.mutate.put({ id: 'roof' }).until('decided');
   await web.close();
   await expect.poll(() => ann.health.links[0]?.state).not.toBe('live');
 });
@@ -162,7 +162,7 @@ test('over HTTP/2 it sends a range of a file', async () => {
   const ann = await open('ann');
   // Only a large file has an address of the server.
   const id = await files(ann).add(Buffer.alloc(17 * 2 ** 20, '0123456789'));
-  await ann.mutate.put({ id }).until('committed');
+  await ann.mutate.put({ id }).until('decided');
   await files(ann).stored(id);
   const { pathname, search } = new URL((await files(await open('bob')).url(id)).url);
   const web = createHttp2((request, response) => sync.handleRequest(request, response)).listen(0, '127.0.0.1');

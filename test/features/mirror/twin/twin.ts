@@ -71,7 +71,7 @@ export async function runTwin(seed: number, version: 18 | undefined, context: Te
 
   function send(writes: readonly Write[]): Promise<unknown> | undefined {
     const [home, ...others] = new Set(writes.flatMap(({ from, to }) => [from ?? [], to ?? []].flat()));
-    return shops.find(({ id }) => id === home)?.mutate.write({ writes, others }).until('committed');
+    return shops.find(({ id }) => id === home)?.mutate.write({ writes, others }).until('decided');
   }
 
   function revised(write: Write): Write {
@@ -227,7 +227,7 @@ export async function runTwin(seed: number, version: 18 | undefined, context: Te
         for (const space of SPACES) await stage.forgetHistory(space);
         tickets.trimmed();
       };
-      await device.close();
+      await device.close({ discard: true });
       if (trims === 'before') await trim();
       await world.deploy(release);
       await both(owners, sql);

@@ -50,7 +50,7 @@ export async function openWorld(
     const replica = await stage.device('backend', { app, dev: false, onReport: (error) => reports.push(error) });
     const end = new AbortController();
     const ended = mirror(replica, pool, { ...options, signal: end.signal })
-      .finally(() => Promise.all([replica.close(), pool.end()]));
+      .finally(() => Promise.all([replica.close({ discard: true }), pool.end()]));
     const stop = () => (end.abort(), ended);
     onTestFinished(stop);
     return stop;

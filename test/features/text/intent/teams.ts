@@ -62,7 +62,7 @@ export async function oxbowTeam(size: number): Promise<Team & { readonly texts: 
     },
     close() {
       for (const view of views) view.destroy();
-      return replica.close();
+      return replica.close({ discard: true });
     },
   };
 }

@@ -115,7 +115,7 @@ export function backups(site: Site): void {
     expect(seenIn(annTeam)).toEqual(['1 saved', '2 saved', '5 new']);
     await expect.poll(inboxes, PATIENT).toEqual(['3 lost', '4 lost'].map((id) => [[{ id, title: id }, 'rolled-back']]));
 
-    await bobTeam.conflicts[0]?.retry().until('committed');
+    await bobTeam.conflicts[0]?.retry().until('decided');
     annTeam.conflicts[0]?.dismiss();
     for (const space of [annTeam, bobTeam]) {
       await expect.poll(() => seenIn(space), PATIENT).toEqual(['1 saved', '2 saved', '4 lost', '5 new']);

@@ -17,7 +17,7 @@ export function constraints(site: Site): void {
   /** Opens a space with the room `blue` on two devices, and notes each committed state. */
   async function begin(annsDevice: Device, bobsDevice: Device, name: string) {
     const [ann, bob] = await Promise.all([annsDevice.open(name), bobsDevice.open(name)]);
-    await ann.mutate.addRoom('blue').until('committed');
+    await ann.mutate.addRoom('blue').until('decided');
     await expect.poll(() => bob.query((tx) => tx.room.has('blue')), PATIENT).toBe(true);
     const states: State[] = [];
     for (const space of [ann, bob]) {
@@ -72,7 +72,7 @@ export function constraints(site: Site): void {
       const late = [annsDevice, bobsDevice][round % 3];
       late?.goOffline();
       const receipts = [ann.mutate.removeRoom('blue'), bob.mutate.book({ id: 'bob', room: 'blue', hour: 9 })];
-      if (late === bobsDevice) await receipts[0]?.until('committed');
+      if (late === bobsDevice) await receipts[0]?.until('decided');
       const done = await backend.transact([name], { id: `add ${round}`, timeoutMs }, (tx) =>
         tx.in(name).booking.insert({ id: 'backend', room: 'blue', hour: 10 }));
       late?.goOnline();

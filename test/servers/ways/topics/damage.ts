@@ -35,7 +35,7 @@ export function damage(site: Site): void {
     const spared = site.own('spared');
     const ann = await site.device('ann');
     await Promise.all([put(ann, spared, 'whole'), ...spaces.map((space) => put(ann, space, 'row', good))]);
-    await ann.close();
+    await ann.close({ discard: true });
     await site.agree();
     await site.stop();
     const spoil = (node: number): void => {
@@ -83,9 +83,9 @@ export function damage(site: Site): void {
     const ann = await site.device('ann');
     // With `--history`, the old text of a row would be stored a second time. A rejection has none.
     const first = site.engine === undefined ? 'rename' : 'put';
-    await (await ann.open(space)).mutate[first]({ id: 'card', title: old.repeat(repeats) }).until('committed');
+    await (await ann.open(space)).mutate[first]({ id: 'card', title: old.repeat(repeats) }).until('decided');
     await put(ann, space, 'card', 'present');
-    await ann.close();
+    await ann.close({ discard: true });
     await site.agree();
     await site.stop();
     if (site.engine === undefined) overwrite(0, old, old.toUpperCase());
@@ -131,7 +131,7 @@ export function damage(site: Site): void {
       const [space, text] = [site.own('hopeless'), site.own('garbled')];
       const ann = await site.device('ann');
       await put(ann, space, 'card', text);
-      await ann.close();
+      await ann.close({ discard: true });
       await site.stop();
       await sql(site.engine ?? '', "update oxbow.row set value = 'x' || value where strpos(value, $1) > 0", [text]);
       await sql(site.engine ?? '', "update oxbow.commit set entry = 'x' || entry where space = $1", [space]);

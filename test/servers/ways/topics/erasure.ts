@@ -82,7 +82,7 @@ export function erasure(site: Site): void {
     const late = send(`${secret}/late`);
     await site.must('space', 'delete', patient, '--yes', ...site.door());
     nurse.goOnline();
-    expect(await late.until('committed')).toMatchObject({ code: 'space-deleted', detail: { space: patient } });
+    expect(await late.until('decided')).toMatchObject({ code: 'space-deleted', detail: { space: patient } });
     expect(await bill()).toMatchObject({ kind: 'repeated' });
     expect([await titlesIn(backend, patient), await titlesIn(backend, ward.id)]).toEqual([[], ['paid']]);
     expect([...holds(site.folder, secret), ...await holders(secret)]).toEqual([]);

@@ -18,7 +18,7 @@ export function importing(site: Site): void {
     await endsOf([mutate.give({ to: other, euros: 1 })]);
     writeFileSync(file, await group.export());
     await mutate.give({ to: other, euros: 10 }).until('saved');
-    await before.close();
+    await before.close({ discard: true });
 
     const door = site.door(site.nodes.numbers.at(-1));
     expect(await site.must('space', 'import', file, ...door)).toContain(`'${home}': 2 rows imported.`);

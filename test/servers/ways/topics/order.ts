@@ -33,7 +33,7 @@ export function order(site: Site): void {
     for (const home of [b, await ann.open(site.own('own/y')), await ann.open(site.own('own/z'))]) {
       for (let i = 0; i < 20; i++) home.mutate.send({ to: inbox, id: 'lunch', title: 'at twelve' });
     }
-    await ann.close();
+    await ann.close({ discard: true });
     const again = await device('ann', { storage, offline: true });
     const last = (await again.open(a.id)).mutate.send({ to: inbox, id: 'lunch', title: 'make it one' });
     again.goOnline();

@@ -24,7 +24,7 @@ export function past(site: Site): void {
     const [home = '', ...others] = bank.accounts;
     const seen: { readonly at: Date; readonly money: readonly number[] }[] = [];
     for (const to of others) {
-      await (await ann.open(home)).mutate.give({ to, euros: 1 }).until('committed');
+      await (await ann.open(home)).mutate.give({ to, euros: 1 }).until('decided');
       seen.push({ money: await bank.read(ann), at: await moment() });
     }
     expect(new Set(seen.map(({ money }) => money.join())).size).toBe(others.length);

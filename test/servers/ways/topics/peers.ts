@@ -43,7 +43,7 @@ export function peers(site: Site): void {
     const deletion = ann.team.mutate.remove({ id: 'obsolete' });
 
     // Only Ann can bring the updates to the server, which must accept Bob's certificate.
-    await bob.device.close();
+    await bob.device.close({ discard: true });
     await site.resume();
     expect(await endsOf([deletion])).toEqual(['applied']);
     const cal = await site.device('cal');

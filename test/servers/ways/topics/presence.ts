@@ -21,7 +21,7 @@ export function presence(site: Site): void {
     for (const device of [ann, bob]) device.wake();
     await expect.poll(seen, PATIENT).toEqual([[`${asBob} b2`], [`${asAnn} a1`]]);
     await put(ann, name, 'lasting card');
-    await bob.close();
+    await bob.close({ discard: true });
     await expect.poll(() => ofAnn.total, PATIENT).toBe(0);
     expect(holds(site.folder, 'fleeting')).toEqual([]);
     if (site.engine === undefined) expect(holds(site.folder, 'lasting card')).not.toEqual([]);

@@ -23,9 +23,9 @@ export function runaway(site: Site): void {
     const { bob, own, others, space } = await users();
     const receipts = [space.mutate.misbehave({ id: 'bad', title }), space.mutate.put({ id: 'later', title: 'later' })];
     await Promise.all(others.map(({ mutate }) =>
-      mutate.put({ id: 'other', title: 'other' }).until('committed', { signal: AbortSignal.timeout(AGAIN_MS) })));
+      mutate.put({ id: 'other', title: 'other' }).until('decided', { signal: AbortSignal.timeout(AGAIN_MS) })));
     expect(await endsOf(receipts)).toEqual(['limit-exceeded', 'applied']);
-    expect(await receipts[0]?.until('committed'))
+    expect(await receipts[0]?.until('decided'))
       .toMatchObject({ detail: { message: expect.stringContaining('was stopped') as string } });
     expect(await titlesIn(bob, own)).toEqual(['before', 'later', 'other']);
     expect(linesOf('app-code-stopped')).toContainEqual(

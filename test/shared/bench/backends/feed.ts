@@ -92,7 +92,7 @@ async function manySpaces(connect: Connect, count: number, ms: number): Promise<
     const { mutate } = await (await connect()).open(`writer/${writer}`);
     while (made < count) {
       const copies = Array.from({ length: SPACES_PER_UPDATE }, () => `team/${made++}`);
-      await mutate.note({ text: 'x', copies }).until('committed');
+      await mutate.note({ text: 'x', copies }).until('decided');
     }
   }));
   const replica = await connect();

@@ -42,7 +42,7 @@ export async function measureJobs({ isQuick }: { readonly isQuick: boolean }): P
 const withOxbow = <R>(use: (drain: Drain) => Promise<R>): Promise<R> => withNodes(1, async (connect) => {
   const space = await (await connect()).open('jobs');
   return use(async (jobs, atOnce) => {
-    for (let i = 0; i < jobs; i += ADDED_TOGETHER) await space.mutate.fill({ count: ADDED_TOGETHER }).until('committed');
+    for (let i = 0; i < jobs; i += ADDED_TOGETHER) await space.mutate.fill({ count: ADDED_TOGETHER }).until('decided');
     const stop = new AbortController();
     let left = jobs;
     const since = performance.now();

@@ -44,7 +44,7 @@ export function measureKeep({ isQuick }: { readonly isQuick: boolean }): Promise
       await Promise.all([nodes.signal(0, 'SIGKILL'), nodes.signal(1, 'SIGKILL')]);
       return { ...await measure('oxbow', 'shared'), ...commit };
     } finally {
-      await replica.close();
+      await replica.close({ discard: true });
     }
   }, { isKeeping: true });
 }

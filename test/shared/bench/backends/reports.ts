@@ -47,7 +47,7 @@ async function fill(replica: Replica<typeof app>, spaces: number, from: number, 
   await Promise.all(Array.from({ length: FILLED_AT_ONCE }, async () => {
     while (next < spaces) {
       const space = await replica.open(`team/${next++}`);
-      await space.mutate.fill({ from, to }).until('committed');
+      await space.mutate.fill({ from, to }).until('decided');
       await space.close();
     }
   }));
@@ -74,7 +74,7 @@ async function ofOxbow(spaces: number): Promise<Figures> {
   };
   try {
     await fill(replica, spaces, 0, ROWS);
-    await replica.close();
+    await replica.close({ discard: true });
     // Otherwise the next start would first have to apply the rest of the log to the store.
     while (await metricAt(nodes.http(0, '/metrics'), 'oxbow_slots_unapplied') > 0) await sleep(200);
     await nodes.signal(0, 'SIGTERM');
@@ -95,7 +95,7 @@ async function ofOxbow(spaces: number): Promise<Figures> {
       'oxbow.live_changed': CHANGED, 'oxbow.live_mapped': mapped,
     };
   } finally {
-    await replica.close();
+    await replica.close({ discard: true });
     await nodes.stop();
     rmSync(folder, { recursive: true, force: true });
   }

@@ -38,7 +38,7 @@ export async function withNodes<R>(
       return replica;
     }, nodes, token);
   } finally {
-    await Promise.all(replicas.map((replica) => replica.close()));
+    await Promise.all(replicas.map((replica) => replica.close({ discard: true })));
     await nodes.stop();
     rmSync(folder, { recursive: true, force: true });
   }

@@ -91,7 +91,7 @@ async function inSpace(
   globalThis.gc?.();
   const result = await work(space, origin);
   replica.goOffline();
-  await replica.close();
+  await replica.close({ discard: true });
   return result;
 }
 

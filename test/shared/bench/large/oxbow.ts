@@ -20,5 +20,5 @@ install({
   newest: async (count) => space.query((tx) => tx.issue.index('byModified').reverse().limit(count).all()),
   thread: async (id) => space.query((tx) => [tx.issue.get(id), ...tx.comment.index('byIssue').get(id).all()] as const),
   commentCounts: async (ids) => space.query((tx) => ids.map((id) => tx.comment.index('byIssue').get(id).count())),
-  close: () => replica.close(),
+  close: () => replica.close({ discard: true }),
 });

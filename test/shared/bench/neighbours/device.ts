@@ -21,7 +21,7 @@ const WORK: Readonly<Record<string, (round: number) => Promise<unknown>>> = {
     const receipts = Array.from({ length: 8 }, (_, n) =>
       space.mutate.propose({ id: `${round % 5}-${n}`, v: LONG_TEXT, title: `слово1 номер${n}` }));
     for (const receipt of receipts) {
-      const outcome = await receipt.until('committed');
+      const outcome = await receipt.until('decided');
       if (outcome.kind !== 'applied') throw new Error(JSON.stringify(outcome));
     }
   },
@@ -30,7 +30,7 @@ const WORK: Readonly<Record<string, (round: number) => Promise<unknown>>> = {
   async archive() {
     for (const name of ARCHIVE) {
       const month = await replica.open(name);
-      await month.mutate.archive(Number(rows) / ARCHIVE.length).until('committed');
+      await month.mutate.archive(Number(rows) / ARCHIVE.length).until('decided');
       month.close();
     }
   },
@@ -45,4 +45,4 @@ const work = WORK[name];
 if (work === undefined) throw new Error(`no such work: ${name}`);
 const endMs = performance.now() + Number(ms);
 for (let round = 0; round === 0 || performance.now() < endMs; round++) await work(round);
-await replica.close();
+await replica.close({ discard: true });

@@ -15,7 +15,7 @@ const device = {
     const times: number[] = [];
     for (let i = 0; i < count; i++) {
       const startMs = performance.now();
-      await team.mutate.put({ id: `${name} ${i}`, v: 'Are you there?' }).until('committed');
+      await team.mutate.put({ id: `${name} ${i}`, v: 'Are you there?' }).until('decided');
       times.push(performance.now() - startMs);
     }
     return times;

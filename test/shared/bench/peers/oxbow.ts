@@ -19,7 +19,7 @@ class OxbowMember implements Member {
       onReport: () => undefined,
     });
     this.#space = await this.#replica.open('team');
-    await this.#space.mutate.put({ id: name, v: 'I am here.' }).until('committed');
+    await this.#space.mutate.put({ id: name, v: 'I am here.' }).until('decided');
   }
 
   async seek(): Promise<void> {

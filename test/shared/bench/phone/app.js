@@ -39,14 +39,14 @@ async function fill() {
   const office = await open(memory(), link);
   const { mutate } = await office.open('plant');
   for (let from = 0; from < Number(rows); from += 100 * BATCH) {
-    await Array.from({ length: 100 }, (_, n) => mutate.fill(from + n * BATCH)).at(-1).until('committed');
+    await Array.from({ length: 100 }, (_, n) => mutate.fill(from + n * BATCH)).at(-1).until('decided');
   }
-  await office.close();
+  await office.close({ discard: true });
   const phone = await open(disk(), link);
   const plant = await phone.open('plant');
   await plant.read(() => undefined, { timeoutMs: 120_000 });
   const id = await files(plant).add(randomBytes(PHOTO_BYTES));
-  await plant.mutate.attach(id).until('committed');
+  await plant.mutate.attach(id).until('decided');
   await files(plant).stored(id);
   await phone.close();
   await node.close();

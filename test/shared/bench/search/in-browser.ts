@@ -58,8 +58,8 @@ export async function measureInBrowser(pages: readonly Page[]): Promise<Record<s
 async function commit(url: string, pages: readonly Page[]): Promise<void> {
   const replica = await openReplica({ app, storage: memory(), dev: false, sync: [server(url, { token: 'dev:ann' })] });
   const wiki = await replica.open('wiki');
-  for (let at = 0; at < pages.length; at += 100) await wiki.mutate.put(pages.slice(at, at + 100)).until('committed');
-  await replica.close();
+  for (let at = 0; at < pages.length; at += 100) await wiki.mutate.put(pages.slice(at, at + 100)).until('decided');
+  await replica.close({ discard: true });
 }
 
 function mainThreadTasks(trace: Buffer): TraceEvent[] {

@@ -11,7 +11,7 @@ const searchPage = {
   async load(url: string): Promise<void> {
     replica = await openReplica({ app, storage: indexedDb('wiki'), dev: false, sync: [server(url, { token: 'dev:ann' })] });
     await (await replica.open('wiki')).read(() => undefined, { timeoutMs: 120_000 });
-    await replica.close();
+    await replica.close({ discard: true });
   },
   async openStored(): Promise<void> {
     replica = await openReplica({ app, storage: indexedDb('wiki'), dev: false });

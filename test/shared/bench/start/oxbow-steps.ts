@@ -25,6 +25,6 @@ export function startWith(first: string, ...others: readonly string[]): void {
       }
     },
     rest,
-    close: () => replica.close(),
+    close: () => replica.close({ discard: true }),
   });
 }

@@ -14,7 +14,7 @@ async function firstVisit() {
   const sync = [server(`ws://127.0.0.1:${(silent.address() as AddressInfo).port}/sync`)];
   const reports: string[] = [];
   const replica = await openReplica({ app: calendar, storage: memory(), user: 'ann', sync, onReport: ({ code }) => reports.push(code) });
-  onTestFinished(() => replica.close());
+  onTestFinished(() => replica.close({ discard: true }));
   const zone = { get: () => clock, subscribe: () => () => undefined };
   return { reports, session: await sessionOn(replica, 'server', { space: 'team', me: 'ann', clock: zone }) };
 }

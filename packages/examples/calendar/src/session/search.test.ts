@@ -13,7 +13,7 @@ const booking = (id: string, title: string, hours: number, more: Partial<Booking
 
 async function openTeam(): Promise<Team> {
   const replica = await openReplica({ app: calendar, storage: memory(), user: 'ada' });
-  onTestFinished(() => replica.close());
+  onTestFinished(() => replica.close({ discard: true }));
   const team = await replica.open('team');
   const colour = '#123456';
   team.mutate.addRoom({ id: 'blue', name: 'Blaue Ecke', colour, capacity: 4 });

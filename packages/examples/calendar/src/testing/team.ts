@@ -23,7 +23,7 @@ export const bookingAt = (id: string, hour: number, by: string): BookInput => {
 export async function settle(...people: readonly Session[]): Promise<void> {
   for (const { replica, team } of people) {
     replica.goOnline();
-    await team.pending().at(-1)?.receipt?.until('committed');
+    await team.pending().at(-1)?.receipt?.until('decided');
   }
   for (const { team } of people) await team.read(() => undefined, { timeoutMs: 60_000 });
 }
@@ -47,7 +47,7 @@ export function useTeams() {
       const me = `${name}-${teams}`;
       const sync = [server(url, { token: `dev:${me}` })];
       const replica = await openReplica({ app: calendar, storage: memory(), user: me, sync });
-      onTestFinished(() => replica.close());
+      onTestFinished(() => replica.close({ discard: true }));
       const zone = { get: () => clock, subscribe: () => () => undefined };
       return sessionOn(replica, 'server', { space, me, look: { name, colour: '#2f74b5' }, clock: zone });
     };

@@ -78,7 +78,7 @@ test('20 failed inspections give 20 mails and reach the chart, with two backends
     mutate.answer({ inspection, question: 0, isOk: index >= 20, note: `Leak ${index}` });
     return mutate.finish({ inspection });
   }));
-  await Promise.all(receipts.map((receipt) => receipt.until('committed')));
+  await Promise.all(receipts.map((receipt) => receipt.until('decided')));
 
   await expect.poll(() => admin.read([MAIL_JOBS], (tx) => tx.in(MAIL_JOBS).oxbowJob.all())).toEqual([]);
   expect(mails.map((mail) => /1\. The roof is tight\s+Fault: Leak (\d+)/.exec(mail)?.[1]).map(Number).sort((a, b) => a - b))
@@ -110,7 +110,7 @@ test('a manager who is removed and invited again at once gets the figures again'
   const site = await (await server.device('manager')).open(SITE);
   await site.read(() => undefined, { timeoutMs: 60_000 });
   const [user, home] = ['deputy', homeSpace('deputy')];
-  const invite = () => site.mutate.invite({ site: 'site-1', user, name: user, role: 'manager' }).until('committed');
+  const invite = () => site.mutate.invite({ site: 'site-1', user, name: user, role: 'manager' }).until('decided');
   const hasFigures = () => expect.poll(() => admin.read([home], (tx) => tx.in(home).mySite.get('site-1')?.tally))
     .toEqual({ [month]: { passed: 0, failed: 0, open: 30 } });
   await invite();

@@ -58,7 +58,7 @@ async function start() {
     const storage = memory();
     const old = await server.device('inspector', { app: version1, storage, offline: true });
     for (const note of notes) (await old.open(MONTH)).mutate.answer({ ...FAULT, note });
-    await old.close();
+    await old.close({ discard: true });
     const space = await (await server.device('inspector', { storage })).open(MONTH);
     await server.settle();
     return space;
@@ -95,7 +95,7 @@ test('a note takes edits until the approval, and later words are given back', as
   await server.settle();
   device.goOffline();
   type(inspector, Infinity, ' and there');
-  await manager.mutate.approve({ inspection: 'first' }).until('committed');
+  await manager.mutate.approve({ inspection: 'first' }).until('decided');
   device.goOnline();
   await server.settle();
   expect([noteIn(inspector), search(inspector, 'there')]).toEqual(['Rust here', 0]);

@@ -7,7 +7,7 @@ import { buildPage } from './build-page.js';
 import { withRules } from './rules.js';
 
 const [SITE, MONTH] = ['{site-1}', '{site-1}/2026-12'];
-const outcomeOf = async (receipt: Receipt) => await receipt.until('committed');
+const outcomeOf = async (receipt: Receipt) => await receipt.until('decided');
 
 /** A site with a manager, an inspector and a finished inspection. */
 async function serveSite() {

@@ -58,7 +58,7 @@ beforeEach(async () => {
   reports = [];
   replica = await opening(true);
 });
-afterEach(() => replica.close());
+afterEach(() => replica.close({ discard: true }));
 
 const inMemory = () => [...(replica[INSPECTION] as Inspection).host.machine.spaces.keys()];
 
@@ -144,7 +144,7 @@ describe('a query across spaces', () => {
         expect(JSON.stringify(told.map(({ result }) => result))).toBe(JSON.stringify(expected));
         for (const opened of spaces) opened.close();
       }
-      await Promise.all([mine.close(), other.close()]);
+      await Promise.all([mine, other].map((one) => one.close({ discard: true })));
     }), { numRuns: runs(8) });
   });
 
@@ -221,7 +221,7 @@ describe('a query across spaces', () => {
       await turn();
     }
     expect(seen).toHaveLength(2);
-    await moving.close();
+    await moving.close({ discard: true });
   });
 
   it('lists the waiting updates and the conflicts of all spaces', async () => {
@@ -302,7 +302,7 @@ describe('the list of spaces', () => {
   it('loses the rows of a space while the right to read it has ended', async () => {
     replica.goOnline();
     const across = await settled(replica.across(['p', 'q']));
-    for (const name of across.names) await across.space(name).mutate.put(item(name)).until('committed');
+    for (const name of across.names) await across.space(name).mutate.put(item(name)).until('decided');
     const live = across.live((tx) => [ids(tx), ...across.missing]);
     let told = live.get();
     live.subscribe(() => (told = live.get()));
@@ -325,13 +325,13 @@ describe('the list of spaces', () => {
     const live = second.across(['p', 'q']).live(ids);
     let told = live.get();
     live.subscribe(() => (told = live.get()));
-    await (await first.open('q')).mutate.put(item('x')).until('committed');
+    await (await first.open('q')).mutate.put(item('x')).until('decided');
     await vi.waitFor(() => expect(told).toBe('x'), WAIT);
-    await first.close();
+    await first.close({ discard: true });
     replica.goOnline();
     (await replica.open('p')).mutate.put(item('y'));
     await vi.waitFor(() => expect(told).toBe('xy'), WAIT);
-    await second.close();
+    await second.close({ discard: true });
   });
 
   it('opens the first spaces of a list that is too long, and the rest when there is room', async () => {

@@ -87,7 +87,7 @@ async function setBack(count: number) {
   for (let i = 1; i < count; i++) there.mutate.bump({ id: 'n' });
   const file = await first.exportUnsynced();
   const again = await opening({ server, storage: before });
-  await (await again.open('room')).mutate.bump({ id: 'm' }).until('committed');
+  await (await again.open('room')).mutate.bump({ id: 'm' }).until('decided');
   return { server, first, again, file };
 }
 
@@ -100,7 +100,7 @@ describe('a file of unsynced updates', () => {
       const space = await first.open(name);
       for (let i = 0; i < 3; i++) await space.mutate.bump({ id: name }).until('saved');
     }
-    await first.close();
+    await first.close({ discard: true });
     const again = await opening({ server, storage, offline: true });
     const file = await again.exportUnsynced();
     const other = await opening({ server });
@@ -113,14 +113,14 @@ describe('a file of unsynced updates', () => {
     expect(await values(again)).toEqual(['room:3']);
     expect(counts(await other.importUnsynced(file))).toEqual({ hall: 3, room: 3 });
     expect((await other.open('room')).pending()).toEqual([]);
-    await Promise.all([again.close(), other.close()]);
+    await Promise.all([again, other].map((one) => one.close({ discard: true })));
   });
 
   it.each(['access-ended', 'forbidden'])('fails with %s if the data cannot arrive for that reason', async (refusal) => {
     const server = serverOfAnn();
     const first = await opening({ server });
     const room = await first.open('room');
-    await room.mutate.bump({ id: 'n' }).until('committed');
+    await room.mutate.bump({ id: 'n' }).until('decided');
     first.goOffline();
     await room.mutate.bump({ id: 'n' }).until('saved');
     const file = await first.exportUnsynced();
@@ -129,14 +129,14 @@ describe('a file of unsynced updates', () => {
     const { health } = await other.open('room');
     await expect.poll(() => health.stalled?.code).toBe(refusal);
     expect(await code(other.importUnsynced(file, { timeoutMs: 5 }))).toBe(refusal);
-    await Promise.all([first.close(), other.close()]);
+    await Promise.all([first, other].map((one) => one.close({ discard: true })));
   });
 
   it('is imported as soon as the data that its updates build on has arrived', async () => {
     const server = serverOfAnn();
     const first = await opening({ server });
     const room = await first.open('room');
-    await room.mutate.bump({ id: 'n' }).until('committed');
+    await room.mutate.bump({ id: 'n' }).until('decided');
     first.goOffline();
     await room.mutate.bump({ id: 'n' }).until('saved');
     const file = await first.exportUnsynced();
@@ -147,7 +147,7 @@ describe('a file of unsynced updates', () => {
     expect(counts(await taken)).toEqual({ room: 1 });
     await settled(other, 'room');
     expect(await values(other)).toEqual(['n:2']);
-    await Promise.all([first.close(), other.close()]);
+    await Promise.all([first, other].map((one) => one.close({ discard: true })));
   });
 
   it('its importer gets a receipt for each update, also after a restart', async () => {
@@ -171,29 +171,29 @@ describe('a file of unsynced updates', () => {
     expect(undo).toThrow(expect.objectContaining({ code: 'undo-unknown' }));
     let changes = 0;
     receipts[2]?.subscribe(() => { changes += 1; });
-    const outcomes = Promise.all(receipts.map((receipt) => receipt.until('committed')));
+    const outcomes = Promise.all(receipts.map((receipt) => receipt.until('decided')));
     other.goOnline();
     expect((await outcomes).map(({ kind }) => kind)).toEqual(['applied', 'applied', 'rejected']);
     expect([changes, receipts[2]?.stage, receipts[2]?.stalled]).toEqual([1, 'committed', undefined]);
-    await other.close();
+    await other.close({ discard: true });
     const again = await opening({ server, storage });
     const { room: same = [] } = await again.importUnsynced(file);
     expect(same.map(({ stage, outcome }) => [stage, outcome.kind])).toEqual([
       ['committed', 'applied'], ['committed', 'applied'], ['committed', 'rejected'],
     ]);
-    await Promise.all([first.close(), again.close()]);
+    await Promise.all([first, again].map((one) => one.close({ discard: true })));
   });
 
   it('is sent under a new id if the server was restored before it committed the updates', async () => {
     const server = serverOfAnn();
     const first = await opening({ server });
-    await (await first.open('room')).mutate.bump({ id: 'n' }).until('committed');
+    await (await first.open('room')).mutate.bump({ id: 'n' }).until('decided');
     first.goOffline();
     (await first.open('room')).mutate.bump({ id: 'n' });
     const file = await first.exportUnsynced();
     const other = await opening({ server });
     const room = await other.open('room');
-    await room.mutate.bump({ id: 'm' }).until('committed');
+    await room.mutate.bump({ id: 'm' }).until('decided');
     other.goOffline();
     const { room: [receipt] = [] } = await other.importUnsynced(file);
     server.space('room').primary.rollBack(1, 'two');
@@ -201,32 +201,32 @@ describe('a file of unsynced updates', () => {
     expect(await receipt?.until('committed')).toEqual({ kind: 'applied' });
     expect(await values(other)).toEqual(['n:2']);
     expect(room.pending()).toEqual([]);
-    await Promise.all([first.close(), other.close()]);
+    await Promise.all([first, other].map((one) => one.close({ discard: true })));
   });
 
   it('can be imported although the server was restored in the meantime', async () => {
     const server = serverOfAnn();
     const first = await opening({ server });
     const there = await first.open('room');
-    await there.mutate.bump({ id: 'n' }).until('committed');
+    await there.mutate.bump({ id: 'n' }).until('decided');
     first.goOffline();
     for (let i = 0; i < 2; i++) there.mutate.bump({ id: 'n' });
     const file = await first.exportUnsynced();
     server.space('room').primary.rollBack(1, 'two');
     const other = await opening({ server });
-    await (await other.open('room')).mutate.bump({ id: 'm' }).until('committed');
+    await (await other.open('room')).mutate.bump({ id: 'm' }).until('decided');
     other.goOffline();
     const { room: receipts = [] } = await other.importUnsynced(file);
     await Promise.all(receipts.map((receipt) => receipt.until('saved')));
     expect(counts(await other.importUnsynced(file))).toEqual({ room: 2 });
     expect((await other.open('room')).pending()).toHaveLength(2);
     other.goOnline();
-    const outcomes = await Promise.all(receipts.map((receipt) => receipt.until('committed')));
+    const outcomes = await Promise.all(receipts.map((receipt) => receipt.until('decided')));
     expect(outcomes).toEqual([{ kind: 'applied' }, { kind: 'applied' }]);
     expect(counts(await other.importUnsynced(file))).toEqual({ room: 2 });
     expect((await other.open('room')).pending()).toEqual([]);
     expect(await values(other)).toEqual(['m:1', 'n:3']);
-    await Promise.all([first.close(), other.close()]);
+    await Promise.all([first, other].map((one) => one.close({ discard: true })));
   });
 
   it('gives the existing receipts if the replica that wrote the file imports it', async () => {
@@ -235,7 +235,7 @@ describe('a file of unsynced updates', () => {
     const { room } = await first.importUnsynced(await first.exportUnsynced());
     expect(room).toEqual([receipt]);
     expect(room?.[0]).toBe(receipt);
-    await first.close();
+    await first.close({ discard: true });
   });
 
   it('includes updates that came from another file', async () => {
@@ -249,7 +249,7 @@ describe('a file of unsynced updates', () => {
     expect(counts(await third.importUnsynced(await second.exportUnsynced()))).toEqual({ room: 2 });
     await settled(third, 'room');
     expect(await values(third)).toEqual(['n:2']);
-    await Promise.all([first.close(), second.close(), third.close()]);
+    await Promise.all([first, second, third].map((one) => one.close({ discard: true })));
   });
 
   it('makes a replica send updates that it had only shown before, because they came from a bundle', async () => {
@@ -263,22 +263,22 @@ describe('a file of unsynced updates', () => {
     await here.importBundle(await there.exportBundle());
     there.mutate.bump({ id: 'n' });
     const { room = [] } = await other.importUnsynced(await first.exportUnsynced());
-    await Promise.all(room.map((receipt) => receipt.until('committed')));
+    await Promise.all(room.map((receipt) => receipt.until('decided')));
     expect(await values(other)).toEqual(['n:3']);
-    await Promise.all([first.close(), other.close()]);
+    await Promise.all([first, other].map((one) => one.close({ discard: true })));
   });
 
   it('can be imported although its replica was set back and has used the same sequence numbers again', async () => {
     const { server, first, again, file } = await setBack(3);
     const other = await opening({ server });
-    await (await other.open('room')).mutate.bump({ id: 'o' }).until('committed');
+    await (await other.open('room')).mutate.bump({ id: 'o' }).until('decided');
     for (let i = 0; i < 2; i++) {
       const { room = [] } = await other.importUnsynced(file);
-      const outcomes = await Promise.all(room.map((receipt) => receipt.until('committed')));
+      const outcomes = await Promise.all(room.map((receipt) => receipt.until('decided')));
       expect(outcomes.map(({ kind }) => kind)).toEqual(['applied', 'applied', 'applied']);
     }
     expect(await values(other)).toEqual(['m:1', 'n:3', 'o:1']);
-    await Promise.all([first.close(), again.close(), other.close()]);
+    await Promise.all([first, again, other].map((one) => one.close({ discard: true })));
   });
 
   it('can be imported by its own replica after the disk was set back to a time before the updates', async () => {
@@ -286,10 +286,10 @@ describe('a file of unsynced updates', () => {
     for (let i = 0; i < 2; i++) {
       const { room = [] } = await again.importUnsynced(file);
       expect(room.map(({ args }) => args)).toEqual([{ id: 'n' }, { id: 'n' }]);
-      await Promise.all(room.map((receipt) => receipt.until('committed')));
+      await Promise.all(room.map((receipt) => receipt.until('decided')));
     }
     expect(await values(again)).toEqual(['m:1', 'n:2']);
-    await Promise.all([first.close(), again.close()]);
+    await Promise.all([first, again].map((one) => one.close({ discard: true })));
   });
 
   it('does not make the space count as loaded from the server', async () => {
@@ -304,14 +304,14 @@ describe('a file of unsynced updates', () => {
     other.goOnline();
     await settled(other, 'room');
     expect(here.health.loaded).toBe(true);
-    await Promise.all([first.close(), other.close()]);
+    await Promise.all([first, other].map((one) => one.close({ discard: true })));
   });
 
   it('is imported as far as possible, and each space that fails is reported', async () => {
     const server = serverOfAnn();
     const first = await opening({ server });
     for (const name of ['hall', 'room']) {
-      await (await first.open(name)).mutate.bump({ id: 'n' }).until('committed');
+      await (await first.open(name)).mutate.bump({ id: 'n' }).until('decided');
     }
     first.goOffline();
     for (const name of ['hall', 'room']) (await first.open(name)).mutate.bump({ id: 'n' });
@@ -329,14 +329,14 @@ describe('a file of unsynced updates', () => {
     expect(missing).toEqual(['hall']);
     expect(await room[0]?.until('committed')).toEqual({ kind: 'applied' });
     expect(await values(other)).toEqual(['n:2']);
-    await Promise.all([first.close(), other.close()]);
+    await Promise.all([first, other].map((one) => one.close({ discard: true })));
   });
 
   it('contains everything that a failing disk can still read, and the rest is reported', async () => {
     const disk = new ManualStorage(systemClock);
     const first = await opening({ storage: disk, offline: true });
     for (const name of ['hall', 'room']) await (await first.open(name)).mutate.bump({ id: 'n' }).until('saved');
-    await first.close();
+    await first.close({ discard: true });
     const reports: string[] = [];
     const again = await opening({
       storage: unreadable(disk.copy(), 'hall'), offline: true,
@@ -346,7 +346,7 @@ describe('a file of unsynced updates', () => {
     expect(counts(await other.importUnsynced(await again.exportUnsynced()))).toEqual({ room: 1 });
     // The first report is from the start, the second one from the export.
     expect(reports).toEqual(['store-failed simulated', expect.stringMatching(/^store-failed .*'hall'/u)]);
-    await Promise.all([again.close(), other.close()]);
+    await Promise.all([again, other].map((one) => one.close({ discard: true })));
   });
 
   it('is refused as a whole if it is damaged, of another user, or another kind of file', async () => {
@@ -365,13 +365,13 @@ describe('a file of unsynced updates', () => {
     const foreign = new TextEncoder().encode(text.replace(`"app":"${app.name}"`, '"app":"else"'));
     expect(await code(ann.importUnsynced(foreign))).toBe('bundle-other-app');
     expect((await ann.open('room')).pending()).toEqual([]);
-    await Promise.all([first.close(), bob.close(), ann.close()]);
+    await Promise.all([first, bob, ann].map((one) => one.close({ discard: true })));
   });
 
   it('of a replica without unsynced updates is empty and can be imported', async () => {
     const first = await opening({ offline: true });
     await first.open('room');
     expect(await first.importUnsynced(await first.exportUnsynced())).toEqual({});
-    await first.close();
+    await first.close({ discard: true });
   });
 });

@@ -38,12 +38,12 @@ const app = defineApp({
 async function device(server: TestServer) {
   const transport = memoryTransport({ clock: systemClock, accept: server.accept });
   const replica = await openReplica({ app, storage: memory(), offline: true, sync: [transport] });
-  onTestFinished(() => replica.close());
+  onTestFinished(() => replica.close({ discard: true }));
   const space = await replica.open('bills');
   const bill = () => space.query((tx) => tx.bill.get('a')) ?? expect.unreachable();
   async function sync() {
     replica.goOnline();
-    await space.pending().at(-1)?.receipt?.until('committed');
+    await space.pending().at(-1)?.receipt?.until('decided');
     await space.read(() => undefined);
     replica.goOffline();
   }

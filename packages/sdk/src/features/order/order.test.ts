@@ -25,12 +25,12 @@ const app = defineApp({
 
 async function device(server = new TestServer(app)) {
   const replica = await openReplica({ app, storage: memory(), offline: true, dev: false, sync: [memoryTransport({ clock: systemClock, accept: server.accept })] });
-  onTestFinished(() => replica.close());
+  onTestFinished(() => replica.close({ discard: true }));
   const space = await replica.open('board');
   const cards = (column = 'todo') => space.query((tx) => tx.card.index('byColumn').get(column).all());
   const sync = async (): Promise<void> => {
     replica.goOnline();
-    await space.pending().at(-1)?.receipt?.until('committed');
+    await space.pending().at(-1)?.receipt?.until('decided');
     await space.read(() => undefined);
     replica.goOffline();
   };

@@ -118,12 +118,12 @@ describe.each([['with tabs()', true], ['without tabs()', false]])('a page %s', (
     const after = first.room.mutate.put(item('after'));
     await after.until('saved');
     first.replica.goOnline();
-    await Promise.all([before, after].map((receipt) => receipt.until('committed')));
+    await Promise.all([before, after].map((receipt) => receipt.until('decided')));
     const ids = [before, between, after].map(({ id }) => `${id.replica}/${id.seq}`);
     expect(new Set(ids).size).toBe(3);
     expect(server.space('room').primary.csn).toBe(3);
     expect([first.items().length, first.replica.health.storage.status, reports]).toEqual([3, 'ok', []]);
-    await first.replica.close();
+    await first.replica.close({ discard: true });
   });
 
   it('holds no lock and writes nothing while it is in the cache, and saves its new updates when it is back', async () => {
@@ -137,12 +137,12 @@ describe.each([['with tabs()', true], ['without tabs()', false]])('a page %s', (
     expect(browser.held).toEqual([]);
     const second = await open();
     expect(second.items()).toEqual(['last']);
-    await second.replica.close();
+    await second.replica.close({ discard: true });
 
     first.page.comeBack();
     await Promise.all([last, late].map((receipt) => receipt.until('saved')));
     expect(first.items()).toEqual(['last', 'late']);
-    await first.replica.close();
+    await first.replica.close({ discard: true });
   });
 
   it("keeps an update that it made while away, although another page's has the same number, name and time", async () => {
@@ -154,12 +154,12 @@ describe.each([['with tabs()', true], ['without tabs()', false]])('a page %s', (
     const late = first.room.mutate.put(item('late'));
     const second = await open();
     await save(second, 'other');
-    await second.replica.close();
+    await second.replica.close({ discard: true });
 
     first.page.comeBack();
     await late.until('saved');
     expect(first.items()).toEqual(['late', 'other']);
-    await first.replica.close();
+    await first.replica.close({ discard: true });
   });
 
   it('can be left again before it has opened its store', async () => {
@@ -174,10 +174,10 @@ describe.each([['with tabs()', true], ['without tabs()', false]])('a page %s', (
     const other = await first.replica.open('other');
     await other.mutate.put(item('y')).until('saved');
     await first.room.mutate.put(item('z')).until('saved');
-    await first.replica.close();
+    await first.replica.close({ discard: true });
     const next = await open();
     expect(next.items()).toEqual(['x', 'z']);
-    await next.replica.close();
+    await next.replica.close({ discard: true });
   });
 
   it('finishes opening when the user comes back, if they left it meanwhile', async () => {
@@ -189,7 +189,7 @@ describe.each([['with tabs()', true], ['without tabs()', false]])('a page %s', (
     const replica = await opening;
     const room = await replica.open('room');
     await room.mutate.put(item('x')).until('saved');
-    await replica.close();
+    await replica.close({ discard: true });
   });
 });
 
@@ -218,7 +218,7 @@ describe.each([['with tabs()', true], ['without tabs()', false]])('a page %s tha
     first.replica.goOnline();
     expect(await left.until('committed')).toEqual({ kind: 'applied' });
     expect(server.space('room').primary.csn).toBe(2);
-    await first.replica.close();
+    await first.replica.close({ discard: true });
   });
 
   it('does not repeat its last update if another page has sent it, and made one of its own later', async () => {
@@ -229,10 +229,10 @@ describe.each([['with tabs()', true], ['without tabs()', false]])('a page %s tha
     await settleAll(second);
     await second.page.leave();
     await comeBack(first);
-    await left.until('committed');
+    await left.until('decided');
     expect(first.items()).toEqual(['later', 'left', 'saved']);
     expect(server.space('room').primary.csn).toBe(3);
-    await first.replica.close();
+    await first.replica.close({ discard: true });
   });
 
   it('does not repeat its last update if another page has sent it together with one of its own', async () => {
@@ -242,10 +242,10 @@ describe.each([['with tabs()', true], ['without tabs()', false]])('a page %s tha
     await settleAll(second);
     await second.page.leave();
     await comeBack(first);
-    await left.until('committed');
+    await left.until('decided');
     expect(first.items()).toEqual(['later', 'left', 'saved']);
     expect(server.space('room').primary.csn).toBe(3);
-    await first.replica.close();
+    await first.replica.close({ discard: true });
   });
 
   it('does not repeat its last update if a third page has sent that', async () => {
@@ -258,13 +258,13 @@ describe.each([['with tabs()', true], ['without tabs()', false]])('a page %s tha
     await settleAll(third);
     await third.page.leave();
     await comeBack(first);
-    await left.until('committed');
+    await left.until('decided');
     await first.page.leave();
     await comeBack(second);
-    await leftLater.until('committed');
+    await leftLater.until('decided');
     expect(second.items()).toEqual(['last', 'left', 'left later', 'saved']);
     expect(server.space('room').primary.csn).toBe(4);
-    await second.replica.close();
+    await second.replica.close({ discard: true });
   });
 
   it('lets the server decide about its last update if the list of earlier pages is damaged', async () => {
@@ -273,14 +273,14 @@ describe.each([['with tabs()', true], ['without tabs()', false]])('a page %s tha
     const second = await open();
     await save(second, 'later');
     await settleAll(second);
-    await second.replica.close();
+    await second.replica.close({ discard: true });
     await damage(name, pageEndsKey('room'));
     await comeBack(first);
-    await left.until('committed');
+    await left.until('decided');
     const sent = server.heard.flatMap((message) => (message.kind === 'updates' ? message.updates : []));
     const again = sent.at(-1);
     expect(again).toMatchObject({ formerly: id, context: { isUnsure: true } });
-    await first.replica.close();
+    await first.replica.close({ discard: true });
   });
 
   it('repeats an update that did not reach the disk, although another page has used its number', async () => {
@@ -291,10 +291,10 @@ describe.each([['with tabs()', true], ['without tabs()', false]])('a page %s tha
     await settleAll(second);
     await second.page.leave();
     await comeBack(first);
-    await left.until('committed');
+    await left.until('decided');
     expect(first.items()).toEqual(['later', 'left', 'other', 'saved']);
     expect(server.space('room').primary.csn).toBe(4);
-    await first.replica.close();
+    await first.replica.close({ discard: true });
   });
 });
 
@@ -314,10 +314,10 @@ describe('a tab that was left before the tab with the disk had saved its update'
     for (const id of ['later', 'last']) await save(third, id);
     await settleAll(leaderTab);
     await comeBack(second);
-    await left.until('committed');
+    await left.until('decided');
     expect(second.items()).toEqual(['first', 'last', 'later', 'left']);
     expect(server.space('room').primary.csn).toBe(4);
-    for (const { replica } of [second, third, leaderTab]) await replica.close();
+    for (const { replica } of [second, third, leaderTab]) await replica.close({ discard: true });
   }
 
   it('does not repeat the update if the other tab had received it', () => leftTab(true));
@@ -337,36 +337,36 @@ describe('a tab that was left before the tab with the disk had saved its update'
     await settleAll(leaderTab);
 
     await comeBack(second);
-    await late.until('committed');
+    await late.until('decided');
     expect(second.items()).toEqual(['late', 'other']);
     // A server would take an update with that first id for a repeat of the other one.
     const sent = server.heard.flatMap((message) => (message.kind === 'updates' ? message.updates : []));
     expect(sent.map(({ formerly }) => formerly)).toEqual([undefined, undefined]);
-    for (const { replica } of [second, third, leaderTab]) await replica.close();
+    for (const { replica } of [second, third, leaderTab]) await replica.close({ discard: true });
   });
 
   it('does not repeat the update if the next page opened the store after the update was committed', async () => {
     const { open, server, settleAll, comeBack } = scene(true);
     const first = await open();
     const leaderTab = await open();
-    await first.replica.close();
+    await first.replica.close({ discard: true });
     await save(leaderTab, 'leaderTab');
     const left = await open();
     const receipt = left.room.mutate.put(item('left'));
     await left.page.leave();
     await vi.waitFor(() => expect(leaderTab.items()).toContain('left'), WAIT);
     await settleAll(leaderTab);
-    await leaderTab.replica.close();
+    await leaderTab.replica.close({ discard: true });
     const next = await open();
     await save(next, 'next');
     await settleAll(next);
     expect(next.replica.id).toBe(left.replica.id);
-    await next.replica.close();
+    await next.replica.close({ discard: true });
     await comeBack(left);
-    await receipt.until('committed');
+    await receipt.until('decided');
     expect(left.items()).toEqual(['leaderTab', 'left', 'next']);
     expect(server.space('room').primary.csn).toBe(3);
-    await left.replica.close();
+    await left.replica.close({ discard: true });
   });
 
   it('does not repeat the update if the next tab with its number has taken over the disk before writing', async () => {
@@ -382,15 +382,15 @@ describe('a tab that was left before the tab with the disk had saved its update'
     await save(first, 'first');
     const next = await open();
     expect(next.replica.id).toBe(left.replica.id);
-    await first.replica.close();
+    await first.replica.close({ discard: true });
     await save(next, 'next');
     await settleAll(next);
-    await next.replica.close();
+    await next.replica.close({ discard: true });
     await comeBack(left);
-    await receipt.until('committed');
+    await receipt.until('decided');
     expect(left.items()).toEqual(['first', 'left', 'next']);
     expect(server.space('room').primary.csn).toBe(3);
-    await left.replica.close();
+    await left.replica.close({ discard: true });
   });
 
   it('sends the update again if no other tab had received it', () => leftTab(false));
@@ -409,14 +409,14 @@ describe.each([['with tabs()', true], ['without tabs()', false]])('a page %s tha
     const { open, server, reports, messages } = scene(isShared, (storage) => unreliable(storage, () => failure));
     const first = await open();
     first.replica.goOnline();
-    await first.room.mutate.put(item('a')).until('committed');
+    await first.room.mutate.put(item('a')).until('decided');
     await save(first, 'b');
     await vi.waitFor(() => expect(first.room.pending()).toEqual([]), WAIT);
 
     if (disk === 'fills up') failure = new OxbowError('store-full', 'The disk is full.');
     const last = first.room.mutate.put(item('c'));
     await vi.advanceTimersByTimeAsync(3 * unsavedLeaveMs);
-    await last.until('committed');
+    await last.until('decided');
     await first.page.leave();
     failure = undefined;
 
@@ -426,13 +426,13 @@ describe.each([['with tabs()', true], ['without tabs()', false]])('a page %s tha
     second.replica.goOnline();
     const kept = ['a', 'b', 'c'].slice(0, keptCount);
     await vi.waitFor(() => expect(second.items()).toEqual(kept), WAIT);
-    await second.room.mutate.put(item('d')).until('committed');
-    await second.replica.close();
+    await second.room.mutate.put(item('d')).until('decided');
+    await second.replica.close({ discard: true });
 
     first.page.comeBack();
     await vi.waitFor(() => expect(first.items()).toEqual([...kept, 'd']), WAIT);
     const conflicts = first.room.conflicts.map(({ outcome }) => outcome.kind);
-    await first.replica.close();
+    await first.replica.close({ discard: true });
     return { conflicts, warnings: messages.filter((_, index) => reports[index] === 'updates-rolled-back') };
   }
 
@@ -467,20 +467,20 @@ describe('signing out', () => {
     const { name, reports, open } = scene(true);
     const [first, second, third] = [await open(), await open(), await open()];
     await third.room.mutate.put(item('x')).until('saved');
-    const waiting = first.room.mutate.put(item('y')).until('committed');
+    const waiting = first.room.mutate.put(item('y')).until('decided');
     const refused = expect(waiting).rejects.toMatchObject({ code: 'replica-closed' });
-    await second.replica.close();
+    await second.replica.close({ discard: true });
     await destroyStorage(indexedDb(name));
     await refused;
     for (const { replica, room } of [first, third]) {
       expect(replica.health.storage.code).toBe('store-deleted');
       expect(() => room.mutate.put(item('z'))).toThrow('closed');
-      await replica.close();
+      await replica.close({ discard: true });
     }
     expect(reports).toEqual(['store-deleted', 'store-deleted']);
     const next = await open();
     expect(next.items()).toEqual([]);
-    await next.replica.close();
+    await next.replica.close({ discard: true });
   });
 
   it.each([true, false])('is not undone by a page that returns from the cache (with tabs(): %s)', async (isShared) => {
@@ -490,14 +490,14 @@ describe('signing out', () => {
     await first.room.mutate.put(item('x')).until('saved');
     await first.page.leave();
     const second = await open();
-    await second.replica.close();
+    await second.replica.close({ discard: true });
     await destroyStorage(indexedDb(name));
     first.page.comeBack();
     await vi.waitFor(() => expect(first.replica.health.storage.code).toBe('store-deleted'), WAIT);
     expect(() => first.room.mutate.put(item('y'))).toThrow('closed');
     const next = await open();
     expect(next.items()).toEqual([]);
-    await next.replica.close();
+    await next.replica.close({ discard: true });
   });
 });
 
@@ -515,11 +515,11 @@ describe('a page without tabs()', () => {
     expect([first.replica.health.storage.code, reports]).toEqual(['store-in-use', ['store-in-use']]);
     const receipts = [saved, written, second.room.mutate.put(item('theirs'))];
     for (const { replica } of [first, second]) replica.goOnline();
-    await Promise.all(receipts.map((receipt) => receipt.until('committed')));
+    await Promise.all(receipts.map((receipt) => receipt.until('decided')));
     for (const { items } of [first, second]) {
       await vi.waitFor(() => expect(items()).toEqual(['saved', 'theirs', 'written']), WAIT);
     }
-    for (const { replica } of [first, second]) await replica.close();
+    for (const { replica } of [first, second]) await replica.close({ discard: true });
   }, 20_000);
 
   it('stops writing to its store when another page has taken its lock by force', async () => {
@@ -537,6 +537,6 @@ describe('a page without tabs()', () => {
     letGo();
     const second = await open();
     expect(second.items()).toEqual(['x']);
-    for (const { replica } of [first, second]) await replica.close();
+    for (const { replica } of [first, second]) await replica.close({ discard: true });
   });
 });

@@ -45,7 +45,7 @@ const best = (text: string) => (tx: WikiTx): string[] => ranked(tx.page.index('b
 
 async function open(pages: Page[] = []) {
   const replica = await openReplica({ app, storage: memory(), onReport: () => undefined });
-  onTestFinished(() => replica.close());
+  onTestFinished(() => replica.close({ discard: true }));
   const wiki = await replica.open('wiki');
   wiki.mutate.put(pages);
   return { replica, wiki };

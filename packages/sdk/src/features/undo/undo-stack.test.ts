@@ -31,7 +31,7 @@ const app = defineApp({
 
 async function device(server = new TestServer(app)) {
   const replica = await openReplica({ app, storage: memory(), offline: true, sync: [memoryTransport({ clock: systemClock, accept: server.accept })] });
-  onTestFinished(() => replica.close());
+  onTestFinished(() => replica.close({ discard: true }));
   const space = await replica.open('a');
   return { replica, space, ...space.mutate, names: (of = space) => of.query((tx) => tx.name.all().map(({ id }) => id).join('')) };
 }
@@ -61,9 +61,9 @@ it('skips a step that the server has rejected, and one that the app has undone i
   let calls = 0;
   history.subscribe(() => calls++);
   bob.replica.goOnline();
-  await bob.add('c').until('committed');
+  await bob.add('c').until('decided');
   ann.replica.goOnline();
-  await late.until('committed');
+  await late.until('decided');
   expect([calls, history.undo()?.receipts.map(({ args }) => args), ann.names(), history.canUndo]).toEqual([1, ['a'], 'c', false]);
 });
 
@@ -91,8 +91,8 @@ it('skips a step that a restored server has lost, even after its conflict was di
   const { replica, space, add, names } = await device(server);
   const history = undoStack(space);
   replica.goOnline();
-  await add('a').until('committed');
-  await add('b').until('committed');
+  await add('a').until('decided');
+  await add('b').until('decided');
   replica.goOffline();
   server.space('a').primary.rollBack(1, 'restored');
   replica.goOnline();
@@ -171,9 +171,9 @@ it('skips a step that has nothing to undo, before and after its commit', async (
   const idle = remove('missing');
   expect(history.canUndo).toBe(false);
   replica.goOnline();
-  await idle.until('committed');
+  await idle.until('decided');
   expect([history.canUndo, history.undo()]).toEqual([false, undefined]);
-  await history.group('both', () => add('a') && remove('missing')).until('committed');
+  await history.group('both', () => add('a') && remove('missing')).until('decided');
   expect([history.undo()?.left.length, names()]).toEqual([1, '']);
 });
 
@@ -215,7 +215,7 @@ it('lets go of the inverses beyond the stored ones when no stack holds them', as
   const [one, other] = [undoStack(space, { limit: Infinity }), undoStack(space, { limit: Infinity })];
   const receipts = Array.from({ length: undosMax + 2 }, (_, at) => add(`${at}`));
   replica.goOnline();
-  await receipts.at(-1)?.until('committed');
+  await receipts.at(-1)?.until('decided');
   one.clear();
   expect(receipts[0]?.undo().name).toBe('remove');
   other.clear();

@@ -29,7 +29,7 @@ beforeEach(async () => {
   space = await (await opened()).open('room');
   await space.read(() => undefined);
 });
-afterEach(() => Promise.all(replicas.map((replica) => replica.close())));
+afterEach(() => Promise.all(replicas.map((replica) => replica.close({ discard: true }))));
 
 const item = (id: string, shelf = 'a') => ({ id, shelf, rank: 1 });
 const failing = (code: string): unknown => expect.objectContaining({ code });
@@ -51,7 +51,7 @@ it('gives all rows first, and then each key once, with its first and last state'
   for (const id of ['y', 'fleeting']) space.mutate.remove({ id });
   const last = space.mutate.bump({ id: 'other table' });
   expect(taken(items)).toEqual(['x: a c', 'new: undefined a', 'y: a undefined']);
-  await last.until('committed');
+  await last.until('decided');
   expect(taken(items)).toEqual([]);
 });
 
@@ -62,9 +62,9 @@ it('follows a rebase in both views, and only keys that begin as asked', async ()
   const late = space.mutate.place({ ...item('k3'), orElse: ['spare'], insist: false });
   expect([taken(shown), taken(committed)]).toEqual([['k3: undefined a'], []]);
   const there = await (await opened()).open('room');
-  await Promise.all(['j1', 'k2'].map((id) => there.mutate.put(item(id)).until('committed')));
+  await Promise.all(['j1', 'k2'].map((id) => there.mutate.put(item(id)).until('decided')));
   replicas[0]?.goOnline();
-  await late.until('committed');
+  await late.until('decided');
   expect(taken(shown).sort()).toEqual(['k2: undefined a', 'k3: a spare']);
   expect(taken(committed).sort()).toEqual(['j1: undefined a', 'k2: undefined a', 'k3: undefined spare']);
 });
@@ -78,7 +78,7 @@ it('calls its listeners once per turn with news, also if one writes or throws', 
   });
   for (const id of ['x', 'y']) space.mutate.put(item(id));
   await vi.waitFor(() => expect(seen).toHaveLength(3));
-  await space.mutate.bump({ id: 'other table' }).until('committed');
+  await space.mutate.bump({ id: 'other table' }).until('decided');
   await turn();
   expect(seen).toEqual([['all'], ['x: undefined a', 'y: undefined a'], ['echo: undefined a']]);
   expect(reports).toEqual(['listener-failed', 'listener-failed']);
@@ -96,7 +96,7 @@ it('goes on in a tab that becomes the leader tab', async () => {
     for (const { id } of news.kind === 'all' ? news.rows : news.changes.flatMap(({ now }) => now ?? [])) copy.add(id);
   });
   there.mutate.put(item('x'));
-  await leader.close();
+  await leader.close({ discard: true });
   await here.mutate.put(item('y')).until('saved');
   await expect.poll(() => [...copy].sort()).toEqual(['x', 'y']);
 });

@@ -23,14 +23,14 @@ beforeEach(async () => {
   });
   space = await replica.open('room');
 });
-afterEach(() => replica.close());
+afterEach(() => replica.close({ discard: true }));
 
 const item = (id: string, shelf = 'a') => ({ id, shelf, rank: 1 });
 const place = (id: string) => ({ ...item(id), orElse: [], insist: false });
 
 async function syncAll(): Promise<void> {
   replica.goOnline();
-  await Promise.all(space.pending().map(({ receipt }) => receipt?.until('committed')));
+  await Promise.all(space.pending().map(({ receipt }) => receipt?.until('decided')));
 }
 
 describe('the log of updates', () => {

@@ -28,13 +28,13 @@ beforeEach(async () => {
   const open = profile();
   leading = await open();
   other = await open();
-  await (await leading.open('room')).mutate.put({ id: 'x', shelf: 'a', rank: 1 }).until('committed');
+  await (await leading.open('room')).mutate.put({ id: 'x', shelf: 'a', rank: 1 }).until('decided');
   await other.open('room');
 });
 afterEach(async () => {
   inspect(other).close();
-  await other.close();
-  await leading.close();
+  await other.close({ discard: true });
+  await leading.close({ discard: true });
 });
 
 const link = () => inspect(other).connections().find(({ isOfKeeper }) => isOfKeeper);
@@ -57,7 +57,7 @@ it('a later read shows changes, and the tab with the network sends the ping', as
   const stop = inspect(other).subscribe(() => { looks += 1; link(); });
   await expect.poll(() => link()?.flow).toBeDefined();
   const before = link()?.flow?.received ?? 0;
-  await (await leading.open('room')).mutate.put({ id: 'y', shelf: 'a', rank: 2 }).until('committed');
+  await (await leading.open('room')).mutate.put({ id: 'y', shelf: 'a', rank: 2 }).until('decided');
   await expect.poll(() => link()?.flow?.received).toBeGreaterThan(before);
   expect(looks).toBeGreaterThan(1);
   inspect(other).ping();
@@ -82,7 +82,7 @@ it('a tab without the disk lists the updates of all tabs', async () => {
 
 it('when the tab with the network closes, the answers that it gave are dropped', async () => {
   await expect.poll(() => link()?.flow).toBeDefined();
-  await leading.close();
+  await leading.close({ discard: true });
   await expect.poll(() => inspect(other).connections())
     .toEqual(expect.arrayContaining([expect.objectContaining({ isOfKeeper: false, state: 'live', flow: expect.any(Object) })]));
   await expect.poll(() => inspect(other).connections().every(({ isOfKeeper }) => !isOfKeeper)).toBe(true);

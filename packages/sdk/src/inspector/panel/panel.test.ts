@@ -28,7 +28,7 @@ beforeEach(async () => {
 });
 afterEach(async () => {
   panel.close();
-  await replica.close();
+  await replica.close({ discard: true });
 });
 
 const root = (): ShadowRoot => {
@@ -51,7 +51,7 @@ const put = (id: string) => space.mutate.put({ id, shelf: 'a', rank: 1 });
 
 async function syncAll(): Promise<void> {
   replica.goOnline();
-  await Promise.all(space.pending().map(({ receipt }) => receipt?.until('committed')));
+  await Promise.all(space.pending().map(({ receipt }) => receipt?.until('decided')));
 }
 
 it('the panel shows new updates, and keeps an open entry open when others change', async () => {
@@ -76,7 +76,7 @@ it('an update that a constraint has refused names that constraint', async () => 
     }),
     storage: memory(),
   });
-  onTestFinished(() => closed.close());
+  onTestFinished(() => closed.close({ discard: true }));
   (await closed.open('room')).mutate.add();
   panel.close();
   panel = showInspector(closed);
@@ -112,7 +112,7 @@ it('the panel shows the commits of the chosen space, also when two spaces have c
   put('x');
   other.mutate.bump({ id: 'n' });
   await syncAll();
-  await Promise.all(other.pending().map(({ receipt }) => receipt?.until('committed')));
+  await Promise.all(other.pending().map(({ receipt }) => receipt?.until('decided')));
   tab('Time travel').click();
   const entry = () => seen().querySelector('.entry')?.textContent;
   await expect.poll(entry).toContain('csn 1 put');

@@ -78,7 +78,7 @@ describe('the context of a mutation', () => {
     expect(seen).toContainEqual(['apply', { space: 'team/archive' }]);
     expect(team.query((tx) => tx.space.all())).toEqual([{ id: 'team' }]);
     expect(reports).toEqual([]);
-    await replica.close();
+    await replica.close({ discard: true });
   });
 
   it('has no claims and no time of the server outside `server`, even on the server', () => {

@@ -20,8 +20,8 @@ test('the audit log, exported rows and errors have no raw control characters, an
   const running = await startServer(data, ['--dev-auth', '--audit-log', audit, '--admin-token-file', token]);
   onTestFinished(async () => void (running.hasEnded() || await running.end('SIGKILL')));
   const replica = await openReplica({ app, storage: memory(), sync: [server(running.url, { token: `dev:${TEXT}` })] });
-  await (await replica.open('team')).mutate.put({ id: 'a', text: TEXT }).until('committed');
-  await replica.close();
+  await (await replica.open('team')).mutate.put({ id: 'a', text: TEXT }).until('decided');
+  await replica.close({ discard: true });
   const online = await runCommand(['space', 'export', 'team', '--url', running.url, '--admin-token-file', token]);
   await running.end('SIGTERM');
   const offline = await runCommand(['space', 'export', 'team', '--data', data]);

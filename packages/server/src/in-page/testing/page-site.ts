@@ -62,7 +62,7 @@ export class PageSite<A extends AppDefinition> {
   }
 
   async end(): Promise<void> {
-    await Promise.all(this.#devices.splice(0).map((device) => device.close()));
+    await Promise.all(this.#devices.splice(0).map((device) => device.close({ discard: true })));
     await this.closeStore();
   }
 

@@ -104,7 +104,7 @@ class OxbowPeer implements Peer {
   }
 
   async close(): Promise<void> {
-    await this.#replica?.close();
+    await this.#replica?.close({ discard: true });
   }
 
   inSpaces(cut: Cut): SomePeer {
@@ -176,7 +176,7 @@ class ManySpaces implements SomePeer {
   }
 
   async close(): Promise<void> {
-    await this.#replica?.close();
+    await this.#replica?.close({ discard: true });
   }
 
   #loaded(names: readonly string[]): Promise<Across<typeof app>> {

@@ -21,7 +21,7 @@ const failed = (key: string, dueAt: number): JobRow =>
 /** Returns a function that gives the keys which a worker with three attempts would pick. */
 async function workerWith(...jobs: readonly JobRow[]) {
   const replica = await openReplica({ app, storage: memory() });
-  onTestFinished(() => replica.close());
+  onTestFinished(() => replica.close({ discard: true }));
   const space = await replica.open('jobs');
   for (const job of jobs) space.mutate.put(job);
   const dueJobs = new DueJobs(3);

@@ -84,7 +84,7 @@ async function replicaOf({ address }: OxbowServer): Promise<Replica<typeof app>>
     app, storage: memory(), onReport: () => undefined,
     sync: [server(`ws://127.0.0.1:${address?.port ?? 0}/sync`, { token: 'dev:ann' })],
   });
-  open.push(replica);
+  open.push({ close: () => replica.close({ discard: true }) });
   return replica;
 }
 
@@ -192,16 +192,16 @@ test('waiting updates are done exactly once after a move into the database, and 
   const replica = await replicaOf(running);
   const home = await replica.open('home');
   const long = '語'.repeat(390);
-  await home.mutate.put({ id: long, text: 'first' }).until('committed');
+  await home.mutate.put({ id: long, text: 'first' }).until('decided');
   let given = 0;
   for (const place of ['database', { data: fresh('second') }] as const) {
-    for (let round = 0; round < 6; round++, given++) await home.mutate.give({ to: 'other', amount: 1 }).until('committed');
+    for (let round = 0; round < 6; round++, given++) await home.mutate.give({ to: 'other', amount: 1 }).until('decided');
     replica.goOffline();
     const waiting = [home.mutate.give({ to: 'other', amount: 10 }), home.mutate.put({ id: long, text: `${given}` })];
     // The server gets these updates before the move, from a file. Their author does not learn of
     // it.
     const imported = await (await replicaOf(running)).importUnsynced(await replica.exportUnsynced());
-    for (const receipt of Object.values(imported).flat()) await receipt.until('committed');
+    for (const receipt of Object.values(imported).flat()) await receipt.until('decided');
     waiting.push(home.mutate.give({ to: 'other', amount: 20 }), home.mutate.put({ id: long, text: 'last' }));
     given += 30;
     await running.close();
@@ -226,7 +226,7 @@ test('a backup shows one moment, although commits and an erasure go on while it 
   const replica = await replicaOf(running);
   const accounts = await Promise.all(names.map((name) => replica.open(name)));
   const round = (): Promise<unknown> => Promise.all(accounts.map((account, at) =>
-    account.mutate.give({ to: names[(at + 1) % names.length] ?? '', amount: at + 1 }).until('committed')));
+    account.mutate.give({ to: names[(at + 1) % names.length] ?? '', amount: at + 1 }).until('decided')));
   await round();
   const quiet = await spacesIn(await backUpDatabase(), names);
   const whole = await new DatabaseData(url).backup();
@@ -240,14 +240,14 @@ test('a backup of the past has what the database had then, and no erased data', 
   const running = await start('database', 0, 100);
   const replica = await replicaOf(running);
   const [home, secret] = [await replica.open('home'), await replica.open('secret')];
-  await secret.mutate.put({ id: 'a', text: 'erased' }).until('committed');
-  await home.mutate.put({ id: 'a', text: 'then' }).until('committed');
-  await home.mutate.give({ to: 'other', amount: 1 }).until('committed');
+  await secret.mutate.put({ id: 'a', text: 'erased' }).until('decided');
+  await home.mutate.put({ id: 'a', text: 'then' }).until('decided');
+  await home.mutate.give({ to: 'other', amount: 1 }).until('decided');
   const names = ['home', 'other', 'later'];
   const then = await spacesIn(await backUpDatabase(), names);
   const atUs = then[0]?.entries.at(-1)?.timestampUs ?? 0;
-  await home.mutate.put({ id: 'a', text: 'now' }).until('committed');
-  await home.mutate.give({ to: 'later', amount: 2 }).until('committed');
+  await home.mutate.put({ id: 'a', text: 'now' }).until('decided');
+  await home.mutate.give({ to: 'later', amount: 2 }).until('decided');
   await ask(running, '/cluster/space/delete?name=secret', 'POST');
 
   const file = await backUpDatabase(pastWanted(atUs, 0));

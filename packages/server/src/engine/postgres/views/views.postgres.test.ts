@@ -61,13 +61,13 @@ test('a view shows a booking as soon as its receipt says committed, and analysts
     const team = await replica.open('team');
     for (const id of ['1', '2', '3', '4', '5']) {
       const booking = { id, room: 'blue', start: new Date(Number(id) * 1e12) } as const;
-      await team.mutate.book(booking).until('committed');
+      await team.mutate.book(booking).until('decided');
       expect(await sql('select space, id, room, start from rooms.booking')).toEqual([{ space: 'team', ...booking }]);
-      await team.mutate.cancel(id).until('committed');
+      await team.mutate.cancel(id).until('decided');
       expect(await sql('select * from rooms.booking')).toEqual([]);
     }
   } finally {
-    await replica.close();
+    await replica.close({ discard: true });
     await server.close();
   }
   await store('team', [{ kind: 'rejected', detail: 'a private detail' }], OUTCOME_TABLE);
