@@ -30,7 +30,8 @@ export default async function backend(context: BackendContext): Promise<void> {
       maintainWorkspaces(replica, context),
     ]);
   } finally {
-    await replica.close();
+    // A task whose end the server hasn't heard of runs again, so this is no reason to fail.
+    await replica.close().catch((problem: Error) => console.warn(`Backend: ${problem.message}`));
   }
 }
 

@@ -2,7 +2,7 @@
  * The signed-in user and their replica, which is this device's copy of the data. The user is
  * remembered in localStorage so that the app can start offline.
  */
-import { defineClient, warnBeforeUnload } from '@oxbow/sdk';
+import { defineClient, OxbowError, warnBeforeUnload } from '@oxbow/sdk';
 import { homeSpace } from '@oxbow/sdk/workspaces';
 import { useSyncExternalStore } from 'react';
 import app from '../app/app.ts';
@@ -137,9 +137,11 @@ export async function signOut(user: User, { discard = false } = {}): Promise<voi
   try {
     const isInDoubt = !discard && !(await reachesServer(id));
     if (isInDoubt && !confirmLossOffline(await client.unsentWork(id), 'Sign out anyway?')) return;
-    const result = await client.signOut(id, { discard: discard || isInDoubt });
-    if (result.kind === 'refused') {
-      if (!confirmLoss(result, 'Sign out anyway?')) return;
+    try {
+      await client.signOut(id, { discard: discard || isInDoubt });
+    } catch (error) {
+      if (!(error instanceof OxbowError && error.work)) throw error;
+      if (!confirmLoss(error.work, 'Sign out anyway?')) return;
       await client.signOut(id, { discard: true });
     }
   } catch (error) {

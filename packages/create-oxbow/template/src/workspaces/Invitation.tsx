@@ -12,7 +12,7 @@ export function Invitation({ session, code }: { session: Session; code: string }
   async function join() {
     const { id, receipt } = acceptInvitation(home, { code, memberName: user.name });
     // Only the server can read the invitation, so here we have to wait for its answer.
-    const outcome = await receipt.until('committed');
+    const outcome = await receipt.until('decided');
     if (outcome.kind === 'applied') {
       navigate({ workspace: id });
       return;

@@ -46,7 +46,7 @@ export async function found(title: string, me: string): Promise<Known> {
 
 /** Deletes all that this browser has of the calendar. Errors: those of `destroyStorage`. */
 export async function clear({ replica }: Pick<Device, 'replica'>, space: string): Promise<void> {
-  await replica.close();
+  await replica.close({ discard: true });
   await destroyStorage(indexedDb(storeOf(space)));
   forget(space);
 }

@@ -80,7 +80,7 @@ export interface Filling {
 
 /**
  * Adds the rooms, the people and their bookings. Nobody can book in the name of somebody else, so
- * each person does that with a replica in memory. Resolves when the server has committed all.
+ * each person does that with a replica in memory. Resolves when the server has decided all.
  */
 export async function fillWeeks({ space, urls, days, userOf }: Filling): Promise<void> {
   const all = days.flatMap(weekOf);
@@ -92,8 +92,9 @@ export async function fillWeeks({ space, urls, days, userOf }: Filling): Promise
     for (const room of STARTER_ROOMS) mutate.addRoom(room);
     mutate.addPerson({ ...PEOPLE[who], id: user });
     const bookings = all.filter(({ by }) => by === who).map((each) => ({ ...each, by: user }));
-    await mutate.bookSeries({ notes: '', bookings }).until('committed');
-    await replica.close();
+    await mutate.bookSeries({ notes: '', bookings }).until('decided');
+    // The rooms are added by everybody, and the weeks may have been filled before.
+    await replica.close({ discard: true });
   }));
 }
 

@@ -144,7 +144,7 @@ export async function startCalendar(
     },
     async close() {
       await stopDeleting?.();
-      await backend.close();
+      await backend.close().catch((error: unknown) => warn('The backend has lost work', error));
       await sync.close();
     },
   };

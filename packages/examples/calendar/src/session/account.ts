@@ -65,7 +65,7 @@ export async function signOut(session: Session, { discard = false }: Leaving = {
   const origin = new URL(location.origin);
   document.cookie = cookieText(origin, USER_COOKIE, SIGNED_OUT, COOKIE_SECONDS_MAX);
   otherTabs?.postMessage('changed');
-  await session.close();
+  await session.close({ discard });
   if (isKept) return;
   // After the next sign-in, the calendar has to be fetched again.
   rememberOffline(session.me, false);

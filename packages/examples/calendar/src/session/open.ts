@@ -92,9 +92,9 @@ export async function sessionOn(
   const stopJoining = hasRoles ? undefined : joinTeam(replica, team, { ...look, id: me });
   return {
     ...session,
-    close: () => {
+    close: (how) => {
       stopJoining?.();
-      return replica.close();
+      return replica.close(how);
     },
   };
 }

@@ -159,5 +159,5 @@ export interface Session {
 
   goOffline(): void;
   goOnline(): void;
-  close(): Promise<void>;
+  close(options?: { readonly discard?: boolean }): Promise<void>;
 }

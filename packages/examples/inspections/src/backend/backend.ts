@@ -39,6 +39,7 @@ export async function runBackend(options: BackendOptions): Promise<void> {
       keepCharts(replica, label, signal, onError),
     ]);
   } finally {
-    await replica.close();
+    // A job whose end the server hasn't heard of runs again, so this is no reason to fail.
+    await replica.close().catch(onError);
   }
 }

@@ -80,7 +80,7 @@ export class Bookings {
 
   async close(): Promise<void> {
     clearInterval(this.#timer);
-    await this.#client?.close();
+    await this.#client?.close({ discard: true });
   }
 
   view(): BookingsView {

@@ -34,8 +34,8 @@ export interface Invitation {
   readonly otherHours?: readonly number[];
 }
 
-const committed = (receipt: Receipt) =>
-  receipt.until('committed', { signal: AbortSignal.timeout(PATIENCE_MS) });
+const decided = (receipt: Receipt) =>
+  receipt.until('decided', { signal: AbortSignal.timeout(PATIENCE_MS) });
 
 function nameWhere(prefix: string, fits: (name: string) => boolean): string {
   for (;;) {
@@ -63,7 +63,7 @@ export class Meetings {
       const client = await this.#cluster.connect(user, [leader]);
       const team = await client.open(nameWhere('demo', (name) => partitionOf(name) === partition));
       this.#people.push({ who, user, partition, leader, client, team });
-      await Promise.all(STARTER_ROOMS.map((room) => committed(team.mutate.addRoom(room))));
+      await Promise.all(STARTER_ROOMS.map((room) => decided(team.mutate.addRoom(room))));
     }
   }
 
@@ -85,7 +85,7 @@ export class Meetings {
         room: 'room-harbour', ...this.#timeAt(hour),
         orElse: otherHours.map((other) => this.#timeAt(other)),
       });
-      const { kind: outcome } = await committed(receipt);
+      const { kind: outcome } = await decided(receipt);
       const { timestamp } = receipt;
       if (timestamp === undefined) throw new Error(`“${title}” has no timestamp.`);
       await sleep(METRICS_AGE_MS);
@@ -97,7 +97,7 @@ export class Meetings {
 
   async cancel({ title, by }: Invitation): Promise<void> {
     const { user, team } = this.person(by);
-    await committed(team.mutate.cancel({ id: title, people: [user, this.person('ben').user] }));
+    await decided(team.mutate.cancel({ id: title, people: [user, this.person('ben').user] }));
     await sleep(METRICS_AGE_MS);
   }
 
@@ -117,7 +117,7 @@ export class Meetings {
   }
 
   async close(): Promise<void> {
-    await Promise.all(this.#people.map(({ client }) => client.close()));
+    await Promise.all(this.#people.map(({ client }) => client.close({ discard: true })));
   }
 
   #timeAt(hour: number) {

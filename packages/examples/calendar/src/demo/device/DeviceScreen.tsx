@@ -51,7 +51,7 @@ function book({ session, zone, visit }: DeviceScreenProps, wanted: Wanted): Book
     orElse: withAnyRoom(slot, [], { rooms: session.rooms(), bookings }),
     ...(guest && { people: [me, userOf(visit, guest)] }),
   });
-  return { id, title, outcome: receipt.until('committed') };
+  return { id, title, outcome: receipt.until('decided') };
 }
 
 function tidy({ team, me, dismissAll }: Session): void {

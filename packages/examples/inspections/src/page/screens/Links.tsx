@@ -36,7 +36,7 @@ export function Join({ code }: { code: string }) {
   async function join() {
     const { id, receipt } = acceptInvitation(home, { code, memberName: account.name });
     setState('Waiting for the server …');
-    const { kind } = await receipt.until('committed');
+    const { kind } = await receipt.until('decided');
     if (kind === 'applied') location.hash = siteLink(id, month);
     else setState('This link is used, revoked or too old. Ask for a new one.');
   }

@@ -71,7 +71,7 @@ function keptSpaces(tx: ReadTx<Inspections>, month: string): string[] {
 }
 
 async function erase({ account, replica }: Device): Promise<void> {
-  await replica.close();
+  await replica.close({ discard: true });
   await destroyStorage(storageOf(account));
   localStorage.removeItem(OFFLINE_KEY);
 }
