@@ -49,7 +49,7 @@ export const COPY_BUGS: readonly PlantedBug[] = inScene(WITH_FILES, [
     name: 'import-trusts-a-copys-commit',
     what: 'an imported update counts as new because the commit of a copy had its ID first',
     breaks: 'no request is applied twice',
-    file: `${sdk}/features/export/carried-update.ts`,
+    file: `${sdk}/replica/carried-update.ts`,
     find: 'bearers.some((one) => isSameId(one.id, id))',
     put: 'bearers.length > 0',
     without: {

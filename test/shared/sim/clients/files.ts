@@ -6,7 +6,7 @@
  * A file may be read several times, long after it was written, by its own author, and even after
  * the server was restored from a backup.
  */
-import { CarriedUpdate } from '../../../../packages/sdk/src/features/export/carried-update.js';
+import { CarriedUpdate } from '../../../../packages/sdk/src/replica/carried-update.js';
 import { FileOrder } from '../../../../packages/sdk/src/features/export/file-order.js';
 import { mustFit, ownReceiptOf, takeSigned, takeUnsynced, unsyncedIn } from '../../../../packages/sdk/src/features/export/rescued-space.js';
 import { decodeUnsynced, encodeUnsynced, type UnsyncedSpace } from '../../../../packages/sdk/src/features/export/unsynced-file.js';

@@ -13,7 +13,7 @@ import type { OwnInFile, SignedPart } from '../peers/machine/signed-file.js';
 import { updatesIn } from '../../protocol/exchange/bundle.js';
 import { decodeUpdate, isForeign, OxbowError, updateKey, type SpaceId } from '../../protocol/index.js';
 import { mustKnowOptions } from '../../protocol/data/known-options.js';
-import { CarriedUpdate } from './carried-update.js';
+import { CarriedUpdate } from '../../replica/carried-update.js';
 import type {
   CallParts, Imported, ImportOptions, LentSpace, UnsyncedFiles,
 } from '../../api/features.js';

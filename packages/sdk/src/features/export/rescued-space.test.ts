@@ -9,7 +9,7 @@ import { holderOf } from '../../replica/space/unsynced.js';
 import { committed, foreign, OneSpace, replicaId } from '../../replica/testing/one-space.js';
 import { Primary } from '../../replica/testing/primary.js';
 import { shelfApp } from '../../replica/testing/shelf-app.js';
-import { CarriedUpdate } from './carried-update.js';
+import { CarriedUpdate } from '../../replica/carried-update.js';
 import { ownReceiptOf, takeSigned, takeUnsynced, unsyncedIn } from './rescued-space.js';
 
 // reason: test data may use any text as an id.

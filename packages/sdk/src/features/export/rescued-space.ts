@@ -19,7 +19,7 @@ import { isSameWish } from '../../replica/log/log.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
 import { bringShown, holderOf, unsettledUpdates } from '../../replica/space/unsynced.js';
 import { mustHaveRoom } from '../../replica/space/writing.js';
-import { CarriedUpdate, isForgotten } from './carried-update.js';
+import { CarriedUpdate, isForgotten } from '../../replica/carried-update.js';
 import type { UnsyncedSpace } from './unsynced-file.js';
 
 /** Undefined if all updates of the space are committed. `signed`: what peers add to the file. */

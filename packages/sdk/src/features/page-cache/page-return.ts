@@ -19,7 +19,7 @@ import { settledEntry } from '../../replica/identity/parted-receipts.js';
 import { reissued } from '../../replica/identity/reissue.js';
 import { forgottenError } from '../../replica/identity/rolled-back.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
-import { CarriedUpdate } from '../export/carried-update.js';
+import { CarriedUpdate } from '../../replica/carried-update.js';
 import type { HostConfig } from '../../host/host-config.js';
 import { ReplicaHost } from '../../host/replica-host.js';
 import { toLeaderTab } from '../export/rescued-space.js';

@@ -14,7 +14,7 @@ import { OxbowError, updateKey, type SpaceId } from '../../protocol/index.js';
 import { whenCurrent } from '../../replica/links/reads.js';
 import type { Receipt } from '../../replica/log/receipt.js';
 import type { PendingUpdate } from '../../replica/space/space.js';
-import { CarriedUpdate } from '../export/carried-update.js';
+import { CarriedUpdate } from '../../replica/carried-update.js';
 
 export interface WorkEvents {
   /** Something has happened that the next `advance` will find. */

@@ -4,16 +4,16 @@
  * up in the log and in the kept commits whenever somebody asks. This also works when the same file
  * is imported again after a restart.
  */
-import type { AppDefinition } from '../../model/index.js';
-import { isRival, updateKey } from '../../protocol/index.js';
+import type { AppDefinition } from '../model/index.js';
+import { isRival, updateKey } from '../protocol/index.js';
 import type {
   CommitEntry, Mark, ReplicaId, Update, UpdateId, Value,
-} from '../../protocol/index.js';
-import { keptCommitsWith } from '../../replica/log/kept-by-id.js';
-import { isEntryOf } from '../../replica/log/recent-log.js';
-import { isSameWish, type LogEntry } from '../../replica/log/log.js';
-import type { FinalOutcome, Receipt as Held, Stage } from '../../replica/log/receipt.js';
-import type { SpaceReplica } from '../../replica/space/space.js';
+} from '../protocol/index.js';
+import { keptCommitsWith } from './log/kept-by-id.js';
+import { isEntryOf } from './log/recent-log.js';
+import { isSameWish, type LogEntry } from './log/log.js';
+import type { FinalOutcome, Receipt as Held, Stage } from './log/receipt.js';
+import type { SpaceReplica } from './space/space.js';
 
 type Reader<A extends AppDefinition> = Pick<SpaceReplica<A>, 'insides' | 'subscribe' | 'askedFor'>;
 
