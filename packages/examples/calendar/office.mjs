@@ -73,7 +73,8 @@ async function start() {
       nodePeers(join(data, 'keys'), { port, ...(host && { host }) }),
     ],
   });
-  const spaces = await Promise.all(values.space.map((name) => replica.open(name)));
+  const spaces = await Promise.all(
+    values.space.map((name) => replica.open(name, { wait: false })));
   console.log(`Ready on UDP port ${port}. Calendars: ${values.space.join(', ')}`);
 
   const printStatus = printing(() => statusOf(replica, spaces));

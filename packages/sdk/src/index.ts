@@ -27,7 +27,7 @@ export { server } from './server-transport.js';
 export { defineClient } from './client.js';
 export type { Client, ClientOptions } from './client.js';
 export type { RejectedUpdate, UnsentWork } from './protocol/index.js';
-export type { Replica } from './api/replica.js';
+export type { OpenSpaceOptions, Replica } from './api/replica.js';
 export type { PastOptions, ReadOptions, Waiting } from './host/closing.js';
 export type { Imported, ImportOptions, Transacted, TransactOptions } from './api/features.js';
 export type { Mutate, PendingUpdate, Space, WriteListener } from './api/space.js';

@@ -113,6 +113,19 @@ async function follow(
   return { lines, reports, close };
 }
 
+it('a handler is called again until the space that it opens has loaded', async () => {
+  const { put } = await connect();
+  await put('a', 1);
+  const { replica: other } = await connect();
+  other.goOffline();
+  const found: boolean[] = [];
+  const { reports } = await follow({}, async ({ space }) =>
+    found.push((await other.open(space)).query((tx) => tx.card.has(1))));
+  await expect.poll(() => reports, WAIT).toContain('feed-failed');
+  other.goOnline();
+  await expect.poll(() => found, WAIT).toEqual([true]);
+});
+
 it('a feed gives all rows and then commits, and the next process goes on at its cursors', async () => {
   const { put, replica } = await connect();
   await put('a', 1, 'one');

@@ -4,7 +4,7 @@ import {
   discard, enqueue, failedJobs, holderOf, retry, work,
   type Handler, type Job, type ScheduledRun, type WorkOptions,
 } from '@oxbow/sdk/backend';
-import type { Replica, Space } from '@oxbow/sdk/node';
+import { OxbowError, type Replica, type Space } from '@oxbow/sdk/node';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { app, Booking } from './rooms-app.js';
 import { gate, never, roomsServer, SOON } from './rooms-server.js';
@@ -119,6 +119,60 @@ test('handlers that throw, hang or are missing fail with their codes, and other 
   await stop();
   expect(calls.map((job) => [job.key, job.attempt])).toEqual([1, 2, 3, 1].map((attempt) => [key, attempt]));
   expect(space.conflicts).toEqual([]);
+});
+
+test('a job is repeated until the space that its handler opens has loaded', async () => {
+  await (await open('team/late')).mutate.book({ id: 'b1' }).until('committed');
+  const space = await open('jobs/late');
+  const other = await signIn('backend');
+  other.goOffline();
+  const found: boolean[] = [];
+  space.mutate.add({ kind: 'remind', args: null });
+  const stop = start(space, {
+    async remind() {
+      const team = await other.open('team/late');
+      found.push(team.query((tx) => tx.booking.has('b1')));
+    },
+  });
+  const failure = () => reports.find(({ code }) => code === 'job-failed');
+  await expect.poll(failure, SOON).toMatchObject({ cause: { code: 'space-not-loaded' } });
+  other.goOnline();
+  await expect.poll(() => found, SOON).toEqual([true]);
+  await stop();
+});
+
+test('only a running handler is refused the rows of a space that was opened without them', async () => {
+  const space = await open('jobs/early');
+  const other = await signIn('backend');
+  other.goOffline();
+  const team = await other.open('team/early');
+  const across = other.across(['team/early']);
+  const codesOfReads = () => [team, across].flatMap((rows) => (['query', 'live'] as const).map((read) => {
+    try {
+      rows[read](() => 0);
+      return 'read';
+    } catch (error) {
+      return error instanceof OxbowError ? error.code : error;
+    }
+  }));
+  const inside = gate<unknown[]>();
+  const handled = gate();
+  const ended = gate();
+  let afterwards: Promise<unknown[]> | undefined;
+  space.mutate.add({ kind: 'remind', args: null });
+  const stop = start(space, {
+    remind() {
+      afterwards = ended.opened.then(codesOfReads);
+      inside.open(codesOfReads());
+      return handled.opened;
+    },
+  });
+  expect(await inside.opened).toEqual(Array(4).fill('space-not-loaded'));
+  expect(codesOfReads()).toEqual(Array(4).fill('read'));
+  handled.open();
+  await stop();
+  ended.open();
+  expect(await afterwards).toEqual(Array(4).fill('read'));
 });
 
 test('the pause of a job doubles with each attempt, up to an hour', async () => {

@@ -161,6 +161,23 @@ describe.each(Object.entries(FRAMEWORKS))('in %s', (_name, mount) => {
     expect(page.rendered).not.toContain('b a');
   });
 
+  test('useSpace has its space during the first download, so that a page can show the progress', async () => {
+    const { newTab, addElsewhere } = await newDevice();
+    await addElsewhere('home', 'milk');
+    let giveToken = (_token: string): void => undefined;
+    const token = new Promise<string>((resolve) => (giveToken = resolve));
+    const replica = await newTab({ token: () => token }).open('ann');
+    const page = show(null, ({ useSpace, useHealth, useLive }) => {
+      const space = useSpace(() => replica, () => 'home');
+      const loading = useHealth(space, (health) => health.loading);
+      const rows = useLive(space, ids);
+      return () => [loading(), rows()];
+    });
+    await page.mustShow([true, []]);
+    giveToken('ann');
+    await page.mustShow([false, ['milk']]);
+  });
+
   test('useAcross follows its list, is another object once it has loaded, and ends at a sign-out', async () => {
     const { client, addElsewhere } = await annsHome();
     for (const name of ['a', 'b']) await addElsewhere(name, `of ${name}`);
@@ -309,7 +326,7 @@ describe.each(Object.entries(FRAMEWORKS))('in %s', (_name, mount) => {
       return () => state().error?.code ?? state().value;
     });
     await page.mustShow(['in HTML']);
-    await tab.open('home');
+    await tab.open('home', { wait: false });
     await page.mustShow(['later']);
     page.set({ spaces: ['home'], args: 'x'.repeat(11) });
     await page.mustShow('args-invalid');
@@ -325,7 +342,7 @@ describe.each(Object.entries(FRAMEWORKS))('in %s', (_name, mount) => {
     await replica.close({ discard: true });
     let attempts = 0;
     const tab = await newTab({ token: () => new Promise(() => { attempts += 1; }) }).open('ann');
-    await tab.open('home');
+    await tab.open('home', { wait: false });
     const page = show(null, ({ useQuery }) => {
       const state = useQuery(() => tab, 'list', () => ({ spaces: ['home'], server: ['in HTML'] }));
       return () => state().value;

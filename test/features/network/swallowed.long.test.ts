@@ -12,7 +12,7 @@ test('a device says that nothing moves, and syncs over HTTP after the server has
   proxy.sockets = 'muted later';
   const replica = await openReplica({ app, storage: memory(), onReport: () => undefined, sync: [server(proxy.url, { token: 'ann' })] });
   onTestFinished(() => replica.close({ discard: true }));
-  const space = await replica.open('team');
+  const space = await replica.open('team', { wait: false });
   const outcome = space.mutate.put({ id: 'roof', title: 'Roof' }).until('decided');
   await expect.poll(() => space.health.stalled?.code, { timeout: 60_000 }).toBe('no-progress');
   expect((await outcome).kind).toBe('applied');

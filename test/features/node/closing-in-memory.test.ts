@@ -21,7 +21,7 @@ describe('closing a replica in memory', () => {
     const stage = await Stage.start(app);
     const ann = await stage.device('ann', { link: await stage.link({ roundTripMs: 100 }) });
     await addTasks(ann, 'home', 'milk', 'tea');
-    const work = await ann.open('work');
+    const work = await ann.open('work', { wait: false });
     const photo = await files(work).add(new Blob(['a photo']));
     const receipt = work.mutate.add({ id: 'report', photo });
     const closed = ann.close();
@@ -97,7 +97,7 @@ describe('closing a replica in memory', () => {
     vi.useFakeTimers();
     onTestFinished(() => void vi.useRealTimers());
     const ann = await openReplica({ app, storage: memory(), sync });
-    (await ann.open('home')).mutate.add({ id: 'milk' });
+    (await ann.open('home', { wait: false })).mutate.add({ id: 'milk' });
 
     await expect(ann.close()).rejects.toMatchObject({ code: 'close-unsaved', unconfirmed: { updates: 1 } });
   });

@@ -54,7 +54,7 @@ describe('with waitForLock, a replica', () => {
     await expect(open({ storage: file(folder) })).rejects.toMatchObject({ code: 'store-in-use' });
     await addTasks(first, 'home', 'milk');
     await first.close({ discard: true });
-    const home = await (await opening).open('home');
+    const home = await (await opening).open('home', { wait: false });
     expect(home.query((tx) => tx.task.has('milk'))).toBe(true);
   });
 

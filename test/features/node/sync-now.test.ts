@@ -38,7 +38,7 @@ describe('sync', () => {
     await ann.sync();
     await ann.close();
     expect(await idsOnServer(stage, 'home')).toEqual(['milk', 'tea']);
-    expect(files(await bob.open('work')).state(photo).server).toBe('missing');
+    expect(files(await bob.open('work', { wait: false })).state(photo).server).toBe('missing');
     await bob.sync();
     expect(files(await bob.open('work')).state(photo).server).toBe('stored');
   });

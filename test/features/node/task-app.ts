@@ -23,7 +23,7 @@ export const app = defineApp({
 export type Tasks = typeof app;
 
 export async function addTasks(replica: Replica<Tasks>, space: string, ...ids: string[]): Promise<void> {
-  const tasks = await replica.open(space);
+  const tasks = await replica.open(space, { wait: false });
   for (const id of ids) tasks.mutate.add({ id });
   tasks.close();
 }

@@ -107,7 +107,7 @@ it('a client that is just connecting does not get the rights from before reautho
   rights['ann'] = { a: 'rw' };
   let answer = (): void => undefined;
   answering = new Promise((resolve) => (answer = resolve));
-  const space = await (await device('ann')).open('a');
+  const space = await (await device('ann')).open('a', { wait: false });
   await expect.poll(() => calls, WAIT).toBe(1);
   rights['ann'] = { a: 'r' };
   await node.reauthorize('ann');

@@ -49,7 +49,7 @@ async function pausedAt(nthRead: number) {
       done(opened);
     }),
   });
-  const opening = second.open('notes').then((space) => ({ space, firstShown: space.query((tx) => tx.note.scan().count()) }));
+  const opening = second.open('notes', { wait: false }).then((space) => ({ space, firstShown: space.query((tx) => tx.note.scan().count()) }));
   await expect.poll(() => answer, PATIENT).toBeDefined();
   return { stage, bobs, leader, leaders, resume: () => (answer?.(), opening) };
 }
@@ -73,7 +73,7 @@ describe.each(Object.entries(READS))('%s the read of a second tab', (_, nthRead)
     await leaders.close();
     await leader.forget('notes');
     expect((await resume()).firstShown).toBe(0);
-    expect((await leader.open('notes')).query((tx) => tx.note.all())).toEqual([]);
+    expect((await leader.open('notes', { wait: false })).query((tx) => tx.note.all())).toEqual([]);
   });
 
   test('the right ends, and the tab never shows a row', async () => {

@@ -32,7 +32,7 @@ const page = {
       onReport: (error) => reports.push(error.code),
     });
     if (options.warn === true) warnBeforeUnload(replica);
-    space = await replica.open('team');
+    space = await replica.open('team', { wait: false });
   },
 
   /** Writes a note for each id. Resolves when all of these updates have reached the stage. */

@@ -34,14 +34,14 @@ const page = {
       onReport: ({ code }) => reports.push(code),
     });
     warnBeforeUnload(replica, { while: 'unsynced' });
-    opened = { replica, photos: files(await replica.open('team')) };
+    opened = { replica, photos: files(await replica.open('team', { wait: false })) };
   },
   async add(size: number): Promise<{ id: string; digest: string }> {
     const blob = noise(size);
     return { id: await must().photos.add(blob), digest: await digestOf(blob) };
   },
   async name(photo: string): Promise<void> {
-    (await must().replica.open('team')).mutate.put({ id: photo, photo });
+    (await must().replica.open('team', { wait: false })).mutate.put({ id: photo, photo });
   },
   /** Reads the file through its URL. */
   async digest(id: string): Promise<string> {

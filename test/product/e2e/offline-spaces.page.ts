@@ -23,7 +23,7 @@ const wiki = {
   whenCurrent: () => kept.whenCurrent(),
   setOnline: (isOnline: boolean) => (isOnline ? replica.goOnline() : replica.goOffline()),
   async textsOf(name: string): Promise<string[]> {
-    const space = await replica.open(name);
+    const space = await replica.open(name, { wait: false });
     const texts = space.query((tx) => tx.block.all().map(({ text }) => text));
     space.close();
     return texts;

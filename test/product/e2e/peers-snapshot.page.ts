@@ -20,7 +20,7 @@ const page = {
     });
   },
   async write(space: string, stage: 'local' | 'saved' | 'shared' | 'committed'): Promise<void> {
-    await (await page.replica.open(space)).mutate.write({ id: 'note', text: stage }).until(stage);
+    await (await page.replica.open(space, { wait: false })).mutate.write({ id: 'note', text: stage }).until(stage);
   },
   /** For each user that was reached, how many updates only that user's device has. */
   async only(): Promise<Record<string, number>> {

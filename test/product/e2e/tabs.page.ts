@@ -34,7 +34,7 @@ const tabsPage = {
     const sync = [server(url, { token: 'dev:ann' }), ...(isAlone ? [] : [tabs()])];
     const storage = indexedDb(store, { waitForLock: isAlone });
     replica = await openReplica({ app: tabsApp, storage, sync });
-    space = await replica.open('team');
+    space = await replica.open('team', { wait: false });
     return replica.id;
   },
   /** Adds a word. Returns the stage of the update right after the call. */
@@ -50,7 +50,7 @@ const tabsPage = {
    * Adds a word in another space, which only this tab has open. Resolves when the update is saved.
    */
   addElsewhere: async (name: string, id: string): Promise<void> => {
-    const other = await mustReplica().open(name);
+    const other = await mustReplica().open(name, { wait: false });
     await other.mutate.add({ id }).until('saved');
   },
   /** The text of the file with all unsynced updates. */

@@ -20,7 +20,7 @@ const replica = await openReplica({
   app: notes, user, storage: indexedDb(user), sync: [server(url, { token: `dev:${user}` }), tabs()],
   offline: sessionStorage.getItem('offline') !== null, onReport: ({ message }) => reports.push(message),
 });
-const space = await replica.open(name);
+const space = await replica.open(name, { wait: false });
 const text = openText(space, 'write', 'n', { cursors: true });
 addEventListener('error', ({ message }) => reports.push(message));
 

@@ -30,7 +30,7 @@ const page = {
       sync: opening.shared === true ? [...sync, tabs()] : sync,
       onReport: (error) => reports.push(error.code),
     });
-    space = await replica.open('team');
+    space = await replica.open('team', { wait: false });
     return replica.id;
   },
 

@@ -48,7 +48,7 @@ test.each(data)('$what of build $build is divided into partitions while a client
   });
   started.push({ close: () => replica.close({ discard: true }) });
   const author = await Author.open('ivy', replica);
-  const spaces = await Promise.all(SPACES.map((name) => replica.open(name)));
+  const spaces = await Promise.all(SPACES.map((name) => replica.open(name, { wait: false })));
   const receipts: sdk.Receipt[] = [];
   const isDivided = async (): Promise<boolean> => {
     const { partitions } = await statusOf(servers);

@@ -117,7 +117,7 @@ describe.runIf(process.platform === 'linux')('three nodes with a sixth of a core
     await small.mutate.fill(1).until('decided');
     throttle();
 
-    const large = await ann.open('large');
+    const large = await ann.open('large', { wait: false });
     const written = large.mutate.fill(1).until('decided');
     let commitsMeanwhile = 0;
     for (; linesOf('space-migrated').length === 0; commitsMeanwhile++) await small.mutate.fill(1).until('decided');

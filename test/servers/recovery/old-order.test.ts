@@ -129,9 +129,9 @@ test("a guest does not wait for the server's own commit that followed the invita
   const { stage, ann, bob } = await start();
   // A restored server follows an update from before a space's first sync with a commit of its own.
   await stage.restore(await stage.backUp());
-  const { id, receipt } = foundWorkspace(await ann.open(homeSpace('ann')), { name: 'Crew', memberName: 'Ann' });
+  const { id, receipt } = foundWorkspace(await ann.open(homeSpace('ann'), { wait: false }), { name: 'Crew', memberName: 'Ann' });
   await receipt.until('decided');
-  await append(await ann.open(workspaceSpace(id, 'notes')), '1');
+  await append(await ann.open(workspaceSpace(id, 'notes'), { wait: false }), '1');
   const backup = await stage.backUp();
   ann.goOffline();
   const members = await ann.open(workspaceSpace(id));

@@ -151,7 +151,7 @@ test.each(['device', 'call over HTTP'])('a job runs again when its %s adds it ag
 
 test('an update whose device had no commit of the space does not undo its correction in silence', async () => {
   const { stage, ann, bob, backup } = await start(0);
-  const [hers, his] = [await ann.open('fresh'), await bob.open('fresh')];
+  const [hers, his] = [await ann.open('fresh', { wait: false }), await bob.open('fresh', { wait: false })];
   ann.goOffline();
   await hers.mutate.set({ id: 'valve', value: 340 }).until('saved');
   const courier = await stage.device('ann');

@@ -99,7 +99,7 @@ async function load(url: string, quality: LinkQuality, rows: number, websocketOn
   const startMs = performance.now();
   const replica = await device(link.url, websocketOnly);
   try {
-    const count = (await replica.open(SPACE)).live((tx) => tx.item.scan().count());
+    const count = (await replica.open(SPACE, { wait: false })).live((tx) => tx.item.scan().count());
     await new Promise<void>((resolve) => {
       count.subscribe(() => {
         if (count.get() === rows) resolve();

@@ -77,7 +77,7 @@ async function fill(author: Visitor, name: string): Promise<void> {
 }
 
 async function visit(visitor: Visitor, name: string, id: string): Promise<void> {
-  const space = await visitor.open(name);
+  const space = await visitor.open(name, { wait: false });
   const items = space.live((tx) => tx.item.all());
   items.subscribe(() => undefined);
   await space.mutate.put({ id, v: '' }).until('decided');

@@ -21,6 +21,7 @@ import type { QueryOptions, ViewOptions } from '../replica/space/space.js';
 import { mustBeFunction, mustBeList } from './arguments.js';
 import type { ConflictOf } from './conflict.js';
 import { queryEmpty } from './empty-query.js';
+import { loadGuard } from './load-guard.js';
 import type { CallParts } from './features.js';
 import { INSIDES } from './insides.js';
 import type { PendingUpdate, Space } from './space.js';
@@ -70,7 +71,7 @@ export interface AcrossInsides<A extends AppDefinition> {
   readonly error: OxbowError | undefined;
 }
 
-/** `replica.open`. */
+/** `replica.open`, without waiting for the first download. */
 export type OpenSpace<A extends AppDefinition> =
   (name: string, waiting: Waiting) => Promise<Space<A>>;
 
@@ -179,6 +180,7 @@ export class Across<A extends AppDefinition> {
   query<R>(fn: (tx: AcrossTx<A>) => R, options: QueryOptions = {}): R {
     mustBeFunction(fn, explain('across.query((tx) => …)'));
     mustKnowOptions('across.query', options, { view: true, isShared: 'internal' });
+    loadGuard.check?.(() => this.missing[0]);
     const { view, isShared = false } = options;
     this.#parts.runner.mustBeIdle('query');
     const run = this.#observe(fn, view, isShared);
@@ -201,6 +203,7 @@ export class Across<A extends AppDefinition> {
   live<R>(fn: (tx: AcrossTx<A>) => R, options: ViewOptions = {}): LiveQuery<R> {
     mustBeFunction(fn, explain('across.live((tx) => …)'));
     mustKnowOptions('across.live', options, { view: true });
+    loadGuard.check?.(() => this.missing[0]);
     const { view = 'tentative' } = options;
     return this.#parts.lives.open(() => this.#observe(fn, view, true), view);
   }

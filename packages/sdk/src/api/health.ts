@@ -202,13 +202,14 @@ export class SpaceHealth extends ReplicaHealth {
   }
 
   /**
-   * True while the first rows may still arrive. It is false on a new device that is offline, so an
-   * app that waits for it is not blocked forever.
+   * True while the first download is under way, which is what `replica.open` waits for. It is
+   * false if the device is offline, an attempt to connect has failed, the server refuses the space,
+   * or nothing has arrived for 30 seconds.
    */
   get loading(): boolean {
-    const { isLoaded, stalled, links } = this.#source.facts();
+    const { isLoaded, isDownloadStuck, links } = this.#source.facts();
     if (isLoaded) return false;
-    if (this.online) return stalled === undefined;
+    if (this.online) return !isDownloadStuck;
     // A link has a `reason` once an attempt has failed, and its further attempts don't count.
     return links.some(({ state, reason }) => state === 'connecting' && reason === undefined);
   }

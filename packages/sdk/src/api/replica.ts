@@ -22,6 +22,7 @@ import type { Seen } from './session-wait.js';
 import { ReplicaHealth, SpaceHealth, type HealthSource } from './health.js';
 import { INSIDES } from './insides.js';
 import { INSPECTION, type Inspection } from './inspection.js';
+import { loadGuard } from './load-guard.js';
 import { promised } from '../host/promised.js';
 import type { Page } from '../host/page.js';
 import { refusalWatch } from './refusal-watch.js';
@@ -39,6 +40,15 @@ export interface ReplicaParts<A extends AppDefinition> {
   readonly onReport: (error: OxbowError) => void;
 }
 
+/** The options of `replica.open`. */
+export interface OpenSpaceOptions extends Waiting {
+  /**
+   * Pass false to get the space before its first download has ended, so that a page can show the
+   * progress. Until it is `loaded`, a query finds none of the server's rows. Default: true.
+   */
+  readonly wait?: boolean;
+}
+
 /** A space that the app has open. */
 interface Held<A extends AppDefinition> {
   readonly space: Space<A>;
@@ -51,6 +61,7 @@ interface Held<A extends AppDefinition> {
 const CLOSED: SpaceFacts = {
   links: [], csn: 0, isLoaded: false, behind: undefined, arriving: undefined, pending: 0,
   unsynced: 0, unsaved: 0, oldestPendingAt: undefined, stalled: undefined, damage: undefined,
+  isDownloadStuck: false,
 };
 
 /**
@@ -151,20 +162,41 @@ export class Replica<A extends AppDefinition> {
    * until you have called `space.close()` once for each call to `open`, and until then the same
    * name returns the same object.
    *
+   * If this device doesn't have the space yet, the call waits for the first download while
+   * `health.loading` is true. Without a server it still resolves, with `health.loaded` false.
+   *
    * Errors: `bad-space`, `too-many-spaces`, `store-newer`, `replica-closed`, or the signal's
-   * reason.
+   * reason. In the handler of a job or feed, also `space-not-loaded`.
    */
-  async open(name: string, waiting?: Waiting): Promise<Space<A>> {
+  async open(name: string, options?: OpenSpaceOptions): Promise<Space<A>> {
     this.#closing.check();
     if (!isSpaceId(name)) throw badSpace(name);
-    mustKnowOptions('replica.open', waiting, { signal: true });
-    const release = await this.#hold(name, 'app', waiting);
+    mustKnowOptions('replica.open', options, { wait: true, signal: true });
+    const release = await this.#hold(name, 'app', options);
     const known = this.#spaces.get(name);
     const held = known ?? { space: this.#spaceOf(name, 'app'), opens: 0, release };
     if (known !== undefined) release();
     held.opens += 1;
     this.#spaces.set(name, held);
-    return held.space;
+    const { space } = held;
+    if (options?.wait === false) return space;
+    try {
+      if (space.health.loading) await this.#whileLoading(space.health, options);
+      loadGuard.check?.(() => (space.health.loaded ? undefined : name));
+    } catch (error) {
+      space.close();
+      throw error;
+    }
+    return space;
+  }
+
+  async #whileLoading(health: SpaceHealth, waiting: Waiting | undefined): Promise<void> {
+    await this.#closing.race<void>((resolve) => health.subscribe(() => {
+      // A page in the back/forward cache goes on with the download when it returns.
+      if (!health.loading && !this.#parts.page.present.awaitsReturn) resolve();
+    }), waiting);
+    // Closing ends the connections, and with them the download.
+    this.#closing.check();
   }
 
   /**
@@ -189,8 +221,8 @@ export class Replica<A extends AppDefinition> {
     const { app, page, features, onReport: report } = this.#parts;
     return new Across(names, {
       app, report, dev: page.present.machine.dev, withdrawal: this.#closing.withdrawal,
-      load: () => features.across().then(({ listedSpaces }) => (parts) =>
-        listedSpaces(this.#callParts(), (name, waiting) => this.open(name, waiting), parts)),
+      load: () => features.across().then(({ listedSpaces }) => (parts) => listedSpaces(
+        this.#callParts(), (name, { signal }) => this.open(name, { signal, wait: false }), parts)),
     });
   }
 

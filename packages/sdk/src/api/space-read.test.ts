@@ -28,7 +28,7 @@ async function roomWithoutCode({ offline = false } = {}) {
   };
   const features = { ...featuresWith(undefined), reads };
   const replica = new Replica({ app, page, clock, features, onClose: () => undefined, onReport: () => undefined });
-  const opened = replica.open('room');
+  const opened = replica.open('room', { wait: false });
   clock.settle();
   const pass = async (ms: number): Promise<void> => {
     await new Promise(setImmediate);

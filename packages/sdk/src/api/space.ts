@@ -25,6 +25,7 @@ import type { Page } from '../host/page.js';
 import type { Withdrawal } from '../host/withdrawal.js';
 import { queryEmpty } from './empty-query.js';
 import { INSIDES } from './insides.js';
+import { loadGuard } from './load-guard.js';
 import type { Presence } from './presence.js';
 import { Receipt, type ReceiptParts } from './receipt.js';
 import type { SpaceRead } from './space-read.js';
@@ -161,7 +162,7 @@ export class Space<A extends AppDefinition> {
   query<R>(fn: (tx: ReadTx<A>) => R, options?: QueryOptions): R {
     mustBeFunction(fn, explain('space.query((tx) => …)'));
     mustKnowOptions('space.query', options, { view: true, isShared: 'internal' });
-    return this.#parts.replica.query(fn, options);
+    return this.#readable().query(fn, options);
   }
 
   /** Tells hooks when to stop showing the rows. @internal */
@@ -205,7 +206,7 @@ export class Space<A extends AppDefinition> {
       let read: SpaceRead | undefined;
       // Without a network, a read waits for its code as it would wait for the server.
       const stop = whenLoaded(features.reads, clock, ({ readWhenCurrent }) => {
-        const query = (): void => resolve(this.query(fn, { view: 'committed' }));
+        const query = (): void => resolve(this.#parts.replica.query(fn, { view: 'committed' }));
         read = readWhenCurrent(this.#parts, query, reject);
         return read.stop;
       });
@@ -234,7 +235,7 @@ export class Space<A extends AppDefinition> {
   live<R>(fn: (tx: ReadTx<A>) => R, options?: ViewOptions): LiveQuery<R> {
     mustBeFunction(fn, explain('space.live((tx) => …)'));
     mustKnowOptions('space.live', options, { view: true });
-    return this.#parts.replica.live(fn, options);
+    return this.#readable().live(fn, options);
   }
 
   /**
@@ -369,6 +370,12 @@ export class Space<A extends AppDefinition> {
   close(): void {
     this.#parts.closing.writeDrafts();
     if (this.#parts.close()) for (const end of this.#ends) end();
+  }
+
+  #readable(): SpaceReplica<A> {
+    const { replica } = this.#parts;
+    loadGuard.check?.(() => (this.health.loaded ? undefined : this.id));
+    return replica;
   }
 
   #write(write: (now: number) => HeldReceipt, undoes?: UpdateId): Receipt {

@@ -45,7 +45,8 @@ export function askedFor<A extends AppDefinition>(
   spaces.set(replica, ofReplica);
   let asked = ofReplica.get(name);
   if (asked === undefined || isOver(asked)) {
-    asked = ask(tracked(replica.open(name)), (closed) => {
+    // A component shows the progress of the first download itself.
+    asked = ask(tracked(replica.open(name, { wait: false })), (closed) => {
       if (ofReplica.get(name) === closed) ofReplica.delete(name);
     });
     ofReplica.set(name, asked);

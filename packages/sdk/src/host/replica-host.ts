@@ -494,6 +494,11 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
     this.config.onEnd?.();
   }
 
+  /** True from when the user leaves the page until it is known that no host will replace this. */
+  get awaitsReturn(): boolean {
+    return this.phase === 'asleep' && this.#alone === undefined;
+  }
+
   /** No other host can take over. Changes from now on are lost with the page. */
   stayAsleep(error: OxbowError): void {
     this.#loss = this.#alone = error;

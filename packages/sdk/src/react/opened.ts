@@ -31,7 +31,8 @@ function readOrThrow<T>(promise: PromiseLike<T>): T {
 
 /**
  * Opens a space, and suspends the component until it is open. If opening fails, the error goes to
- * the nearest error boundary, and resetting the boundary tries again.
+ * the nearest error boundary, and resetting the boundary tries again. The hook doesn't wait for the
+ * first download, so show a loading state while `health.loading` is true.
  *
  * The hook returns undefined while `replica` or `name` is undefined. A component that was shown
  * like that doesn't suspend when they arrive, but gets undefined until the space is open.

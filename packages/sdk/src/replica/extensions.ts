@@ -104,6 +104,8 @@ export interface Companion extends Extension {
   isWanted(space: SpaceId): boolean;
   /** Why the space is stuck in the tab that talks to the server, if that is another tab. */
   stallOf(space: SpaceId): Stall | undefined;
+  /** True if another tab talks to the server, and reports how far the space has come there. */
+  isReported(space: SpaceId): boolean;
   /**
    * Updates that were made here in this space can no longer be committed under their present ids.
    */

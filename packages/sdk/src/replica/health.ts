@@ -60,6 +60,11 @@ export interface SpaceFacts {
   /** True if the committed rows have arrived at least once, or nothing was ever committed. */
   readonly isLoaded: boolean;
   /**
+   * True if the server refuses to send the rows, or no data has moved for too long. Unlike
+   * `stalled`, this ignores what keeps updates from being saved or sent.
+   */
+  readonly isDownloadStuck: boolean;
+  /**
    * How many commits of the space have not arrived here yet. Undefined until a server or another
    * tab has said how many exist.
    */

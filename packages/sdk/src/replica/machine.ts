@@ -17,6 +17,7 @@ import {
   type SpaceMessage, type UpdateId, type Welcome,
 } from '../protocol/index.js';
 import { explain } from '../protocol/data/explain.js';
+import * as limits from '../protocol/data/limits.js';
 import { kindNamedIn, type FrameKind } from '../protocol/wire/frames.js';
 import { SLICES } from '../protocol/wire/message.js';
 import { seededRandom } from './primitives/seeded-random.js';
@@ -273,16 +274,22 @@ implements SessionOwner, SyncLinkOwner {
     const peers = this.#linksOf(way);
     const behind = mostOf(peers.map((peer) => peer.aheadBy(space)));
     const { isOnline, saveError: saveStall } = this;
+    // Another tab passes the rows on only when it has all of them, so it judges their progress.
+    const isRelayed = !isLoaded && this.#companion?.isReported(space) === true;
+    const idleMs = isRelayed ? 0 : now - open.movedMs;
+    const isRefused = peers.length > 0
+      ? peers.every((peer) => peer.refusesRows(space)) : forbidden !== undefined;
     const stalled = stallOf({
-      links, lost, isOnline, saveStall,
+      links, lost, isOnline, saveStall, idleMs,
       forbidden: peers.length > 0 ? undefined : forbidden,
       isWaiting: replica.awaitedCount > 0 || (behind ?? 0) > 0 || (isOnline && !isLoaded),
       refusal: this.joint?.order.stallOf(space) ?? this.spaceRefusal(space),
-      idleMs: now - open.movedMs, isOutrun: open.staging.isOutrun,
+      isOutrun: open.staging.isOutrun,
     });
     const { unsynced, unsaved } = replica.stages.unshared;
     return {
       links, csn, isLoaded, behind, arriving: open.staging.rows, unsynced, unsaved, stalled, damage,
+      isDownloadStuck: !isLoaded && (isRefused || idleMs >= limits.stallMs),
       pending: replica.unsettledCount, oldestPendingAt: replica.oldestAt, right: open.right.value,
       recovery: replica.insides.state.recovery,
       isOutdated: replica.insides.state.migrations.isOutdated || undefined,

@@ -81,6 +81,7 @@ export function useReplica<A extends AppDefinition>(
 /**
  * Opens a space. The result is undefined until the space is open, and the space is closed five
  * seconds after the last component that uses it has unmounted. An undefined name opens nothing.
+ * This doesn't wait for the first download, so show a loading state while `health.loading` is true.
  *
  * @example
  * ```ts

@@ -221,7 +221,7 @@ describeBoth('a collection over a space', () => {
 describeBoth('a collection on a device that has no rows of the space yet', () => {
   const newDevice = async () => {
     const replica = await opened({ offline: false });
-    space = await replica.open('room');
+    space = await replica.open('room', { wait: false });
     return replica;
   };
   /** The server has a row and does not send it yet. */

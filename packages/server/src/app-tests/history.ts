@@ -118,7 +118,7 @@ async function setUp<A extends AppDefinition>(world: MemoryWorld<A>, scenario: S
   const open = async (user: string, opening: Promise<Replica<A>>): Promise<Device<A>> => {
     const replica = await opening;
     const spaces = new Map<string, Space<A>>();
-    for (const name of scenario.spaces) spaces.set(name, await replica.open(name));
+    for (const name of scenario.spaces) spaces.set(name, await replica.open(name, { wait: false }));
     return { user, replica, spaces };
   };
   const { clock } = world;

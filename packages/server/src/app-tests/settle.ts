@@ -112,7 +112,7 @@ async function catchUp<A extends AppDefinition>(
   const names = namesIn(replica);
   while (names.length > 0) {
     await Promise.all(names.splice(0, SPACES_AT_ONCE).map(async (name) => {
-      const space = await replica.open(name, { signal });
+      const space = await replica.open(name, { signal, wait: false });
       try {
         await catchUpIn(replica, space, signal);
       } finally {

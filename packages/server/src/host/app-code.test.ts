@@ -71,7 +71,7 @@ test('an endless `access` fails for its space, is not run again, and leaves othe
   const access = { from: (space: string) => space, right: (_tx: unknown, _user: string, space: string) => (space === 'asked/bad' && spin(), 'rw') };
   const { replica } = await serve(appOf(1, { access }));
   isEndless = true;
-  await replica.open('asked/bad');
+  await replica.open('asked/bad', { wait: false });
   await expect.poll(() => events('access-failed')).toMatchObject([{ space: 'asked/bad', reason: expect.stringContaining('was stopped') as string }]);
   replica.goOffline();
   replica.goOnline();
@@ -91,7 +91,7 @@ test('an endless migration closes its space and converts no row wrongly, until t
   const textsIn = async ({ replica }: typeof second, space: string) =>
     (await replica.open(space)).read((tx) => tx.note.all().map(({ text }) => text), PATIENT);
   isEndless = true;
-  await second.replica.open('open/bad');
+  await second.replica.open('open/bad', { wait: false });
   await expect.poll(() => events('app-code-stopped').at(-1)).toMatchObject({ what: 'migration', space: 'open/bad', name: 'note' });
   expect(await textsIn(second, 'open/good')).toEqual(['a!']);
   expect(events('space-migrated')).toMatchObject([{ space: 'open/good' }]);
@@ -118,7 +118,7 @@ test('a slow migration takes many turns, in which another space commits, and its
   };
   const app = appOf(2, { tables: { note: table<Note>()({ key: 'id', migrate: { 2: slowly } }) } });
   const { replica } = await serve(app, false, app);
-  const large = await replica.open('open/large');
+  const large = await replica.open('open/large', { wait: false });
   const written = large.mutate.put({ id: 'z', text: '!' }).until('decided');
   await expect.poll(() => migrated).toBeGreaterThan(0);
   await (await replica.open('open/small')).mutate.put({ id: 'a', text: '' }).until('decided');

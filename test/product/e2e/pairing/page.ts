@@ -13,7 +13,7 @@ export const replica = await openReplica({
 });
 
 async function opened(id: string): Promise<Space<typeof notes>> {
-  const space = spaces.get(id) ?? await replica.open(id);
+  const space = spaces.get(id) ?? await replica.open(id, { wait: false });
   spaces.set(id, space);
   return space;
 }

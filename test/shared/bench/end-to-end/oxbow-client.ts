@@ -7,7 +7,7 @@ import type { Connect } from './clients.js';
 export const connect: Connect = async (url, team, heard) => {
   const user = randomUUID();
   const sync = [server(url, { token: `dev:${user}` })];
-  const space = await (await openReplica({ app, user, storage: memory(), sync, dev: false })).open(team);
+  const space = await (await openReplica({ app, user, storage: memory(), sync, dev: false })).open(team, { wait: false });
   const items = watch(space, 'item');
   const tell = (): void => {
     const news = items.take();

@@ -72,7 +72,8 @@ function restartAsUser(): void {
 export async function openSession(user: User) {
   const replica = await client.open(user.id);
   warnBeforeUnload(replica);
-  const home = await replica.open(homeSpace(user.id));
+  // The first screen appears at once, and says itself that it is loading.
+  const home = await replica.open(homeSpace(user.id), { wait: false });
   return { user, replica, home };
 }
 
@@ -171,7 +172,7 @@ async function reachesServer(id: string): Promise<boolean> {
  */
 export async function confirmRemoval(user: User, question: string): Promise<boolean> {
   const replica = await client.open(user.id);
-  const home = await replica.open(homeSpace(user.id));
+  const home = await replica.open(homeSpace(user.id), { wait: false });
   const names = home.query((tx) => tx.workspace.all()).map(({ name }) => `“${name}”`);
   home.close();
   const work = names.length > 0 ? `your work in ${names.join(', ')}` : 'your work';

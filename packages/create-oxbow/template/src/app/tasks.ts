@@ -9,7 +9,7 @@ import type app from './app.ts';
 export function handlersFor(replica: Replica<typeof app>) {
   return {
     async announce({ space, id }: { space: string; id: string }) {
-      // `read` asks the server. `query` would find no rows in a space that hasn't loaded yet.
+      // `read` has the server's newest rows, while `query` may still lack the latest commits.
       const job = await replica.read([space], (tx) => tx.in(space).job.get(id));
       if (!job?.owner) return;
       // This is the place to send an email or to call another service.

@@ -14,7 +14,7 @@ export async function becomeGuest(): Promise<void> {
   storeGuest({ id, secret });
 
   const replica = await client.open(id);
-  const home = await replica.open(homeSpace(id));
+  const home = await replica.open(homeSpace(id), { wait: false });
   const { receipt } = foundWorkspace(home, { name: 'My workspace', memberName: 'Guest' });
   await receipt.until('saved');
 }

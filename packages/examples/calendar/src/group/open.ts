@@ -60,7 +60,7 @@ export async function isImported({ space, me }: Known, urls: readonly string[]):
     app: calendar, storage: memory(), sync: [server(urls, { token: `dev:${me}` })],
   });
   try {
-    const team = await visitor.open(space);
+    const team = await visitor.open(space, { wait: false });
     return await team.read((tx) => tx.person.all().length > 0, { timeoutMs: 15_000 });
   } finally {
     await visitor.close();

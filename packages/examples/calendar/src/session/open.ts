@@ -80,10 +80,11 @@ export async function sessionOn(
   replica: Replica<Calendar>, decider: Decider,
   { space, me, look = personOf(me), clock, hasRoles = false }: SessionOptions,
 ): Promise<Session> {
-  const team = await replica.open(space);
+  // The board shows how far the first download has come.
+  const team = await replica.open(space, { wait: false });
   // Keep the user's personal calendar on this device, too. So the form can say offline when the
   // user has another meeting. For the other people the server finds that out.
-  const own = await replica.open(calendarOf(me));
+  const own = await replica.open(calendarOf(me), { wait: false });
   forgetNeedless(team);
   resendLostWords(own);
   const steps = stepsOf(replica);

@@ -32,7 +32,7 @@ const opening = (options: {
 type Opened = Awaited<ReturnType<typeof opening>>;
 
 const values = async (replica: Opened, space = 'room'): Promise<string[]> =>
-  (await replica.open(space)).query(
+  (await replica.open(space, { wait: false })).query(
     (tx) => tx.counter.all().map(({ id, value }) => `${id}:${value}`), { view: 'committed' });
 
 const code = async (promise: Promise<unknown>): Promise<string> => {

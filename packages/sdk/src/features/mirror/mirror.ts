@@ -78,7 +78,7 @@ export async function mirror<A extends AppDefinition>(
   mustBeWithin('leaseMs', leaseMs, 100, COMPARE_EVERY_MS);
   mustBeWithin('compareEveryMs', options.compareEveryMs ?? COMPARE_EVERY_MS, 1, Number.MAX_SAFE_INTEGER);
 
-  const space = await replica.open(HOME + name);
+  const space = await replica.open(HOME + name, { wait: false });
   const end = new AbortController();
   const stop = (): void => end.abort();
   signal?.addEventListener('abort', stop);

@@ -3,6 +3,7 @@ import 'fake-indexeddb/auto';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Storage } from '../../drivers/storage/storage.js';
 import { indexedDb } from '../../drivers/storage/storage-indexeddb.js';
+import { memory } from '../../drivers/storage/storage-memory.js';
 import { systemClock } from '../../drivers/system-clock.js';
 import { FakeBrowser, type FakePage } from '../../drivers/testing/fake-browser.js';
 import { unreliable, type LastWrite } from '../../drivers/testing/unreliable.js';
@@ -96,6 +97,25 @@ const damage = (name: string, key: string) => new Promise<void>((resolve, reject
 const save = ({ room }: Page, id: string) => room.mutate.put(item(id)).until('saved');
 
 describe.each([['with tabs()', true], ['without tabs()', false]])('a page %s', (_with, isShared) => {
+
+  it('that is left during a first download still waits for it when the user comes back', async () => {
+    const { server, open } = scene(isShared);
+    const { page, replica } = await open();
+    const sync = [memoryTransport({ clock: systemClock, accept: server.accept })];
+    const author = await openReplica({ app, storage: memory(), sync });
+    await (await author.open('hall')).mutate.put(item('x')).until('committed');
+    await author.close();
+    server.heard.length = 0;
+    server.electing.add('hall');
+    replica.goOnline();
+    const found = replica.open('hall').then((hall) => hall.query((tx) => tx.item.has('x')));
+    await vi.waitFor(() => expect(server.heard).toContainEqual(expect.objectContaining({ space: 'hall' })), WAIT);
+    await page.leave();
+    server.electing.clear();
+    page.comeBack();
+    expect(await found).toBe(true);
+    await replica.close();
+  });
 
   it('shows what another page has saved when the user comes back, and no two updates get the same id', async () => {
     const { open, server, reports } = scene(isShared);

@@ -34,6 +34,8 @@ interface Talk {
   isDeaf: boolean;
   /** True if the peer refuses the whole space for so long that no commits are expected. */
   isSilent: boolean;
+  /** True if rows are expected despite the refusal, which is of updates or ends without a pause. */
+  sendsRows: boolean;
   /**
    * True if updates that we have sent may be gone, so that a refusal of them is outdated when it
    * arrives. That happens when all committed rows are replaced, or imported updates get new ids.
@@ -266,7 +268,7 @@ export class SyncLink {
     const forbidden = this.#role.isAuthority ? space.forbidden : undefined;
     const refusal = forbidden ?? this.session.leaderless?.get(space.space);
     this.#talks.set(space.space, {
-      space, refusal, isDeaf: false, isSilent: false, mayBeOutdated: false,
+      space, refusal, isDeaf: false, isSilent: false, sendsRows: false, mayBeOutdated: false,
       droppedImports: droppedImportsIn(space),
       retryAtMs: undefined, theirs: undefined, history: undefined, knownSeq: 0, remindedMs: now,
     });
@@ -433,6 +435,12 @@ export class SyncLink {
     return talk?.retryAtMs === undefined ? undefined : talk.refusal;
   }
 
+  /** True if the peer neither sends the space nor has told us to ask again at once. */
+  refusesRows(space: SpaceId): boolean {
+    const talk = this.#talks.get(space);
+    return talk?.refusal !== undefined && !talk.sendsRows;
+  }
+
   /**
    * Changes each time the peer has opened the space anew, for example at another leader. Undefined
    * until then, and while the peer refuses the space.
@@ -584,6 +592,7 @@ export class SyncLink {
     talk.refusal = refusal;
     talk.isDeaf = isDeaf;
     talk.isSilent = !isDeaf && waitMs > limits.resumeMs;
+    talk.sendsRows = isDeaf || waitMs === 0;
     talk.retryAtMs = this.#nowMs + waitMs;
     this.#owner.onHealth();
   }
@@ -642,7 +651,9 @@ export class SyncLink {
    * and the exchange of the space begins anew.
    */
   #maybeRemind(talk: Talk, now: number): void {
-    const { space: { space, isWaiting, movedMs }, remindedMs, refusal } = talk;
+    const { space: { space, replica, isWaiting, movedMs }, remindedMs, refusal } = talk;
+    // `open` waits for a first download until it is stuck, even if the peer never answers.
+    if (!replica.isLoaded && now - movedMs >= limits.stallMs) this.#owner.onHealth();
     const isDone = !isWaiting && !this.aheadBy(space);
     if (isDone || refusal !== undefined) return;
     const patienceMs = this.#exchanges.isBusy

@@ -143,7 +143,7 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
    * soon know more of them than it has said.
    */
   #areSentUnderWay = false;
-  #progress = { csn: -1, count: 0, chars: 0 };
+  #progress = { csn: -1, count: 0, chars: 0, isLoaded: false };
   /**
    * How many connections have opened since data last moved. Only counted while own updates wait, or
    * commits are missing.
@@ -433,13 +433,14 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
    * The time without progress then starts anew.
    */
   noteProgress(now: number): boolean {
-    const { csn, awaitedCount: count } = this.replica;
+    const { csn, isLoaded, awaitedCount: count } = this.replica;
     const { chars, isOutrun } = this.staging;
     const before = this.#progress;
     const hasCome = csn !== before.csn || (chars !== before.chars && !isOutrun);
     if (csn !== before.csn) this.isBehind = false;
-    if (!hasCome && count === before.count) return false;
-    this.#progress = { csn, count, chars };
+    // Rows that were dropped can come back under the same commit number.
+    if (!hasCome && count === before.count && isLoaded === before.isLoaded) return false;
+    this.#progress = { csn, count, chars, isLoaded };
     if (hasCome || count < before.count || before.count === 0) this.moved(now);
     return true;
   }

@@ -20,13 +20,14 @@
  *    never goes back. Once it says `committed`, it has the outcome of the commit.
  * 7. Commits. The recent commits end at the head, the ledger includes each of them, and none of
  *    them is older than an erasure.
+ * 8. Loading. The turn in which a space has loaded calls the listeners of the health.
  *
  * The checks must only read, or a seed would take another course with them. So they avoid the
  * getters that fill a cache or decode something, such as `log.entries` and `summary`.
  */
 import { sameValue, type AppDefinition } from '../../model/index.js';
 import { JointLog } from '../../features/multi-space/machine/joint-log.js';
-import { updateKey, type ReplicaId } from '../../protocol/index.js';
+import { invariant, updateKey, type ReplicaId } from '../../protocol/index.js';
 import { isSameOutcome } from '../../protocol/wire/returning.js';
 import { hasLowerStamp } from '../log/lamport-clock.js';
 import type { LogEntry } from '../log/log.js';
@@ -74,14 +75,23 @@ export function assertReplicaAfterTurns<A extends AppDefinition>(
   const { endTurn, rest } = machine;
   // When a page returns, a new machine takes the receipts and leaves the former one inconsistent.
   const resting = new WeakSet<object>();
+  const unloaded = new WeakSet<object>();
   machine.rest = function () {
     resting.add(this);
     rest.call(this);
   };
   machine.endTurn = function (...args) {
+    const arrived = [...this.spaces.values()]
+      .filter((open) => open.replica.isLoaded && unloaded.delete(open));
+    let isTold = false;
+    const stop = arrived.length === 0 ? undefined : this.onHealthChange(() => (isTold = true));
     endTurn.apply(this, args);
+    stop?.();
+    for (const open of this.spaces.values()) if (!open.replica.isLoaded) unloaded.add(open);
     if (resting.has(this)) return;
     try {
+      // Otherwise `open` would go on waiting.
+      invariant(isTold || arrived.length === 0, 'the health tells when a space has loaded');
       for (const { replica } of this.spaces.values()) assertReplica(replica);
     } catch (error) {
       fail(error);

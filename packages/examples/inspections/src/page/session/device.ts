@@ -43,7 +43,8 @@ export async function openDevice(account: Account): Promise<Device> {
   addEventListener('storage', ({ key }) => {
     if (key === OFFLINE_KEY) followSwitch(replica);
   });
-  const home = await replica.open(homeSpace(account.user));
+  // The first screen appears at once, and says itself that it is loading.
+  const home = await replica.open(homeSpace(account.user), { wait: false });
   const month = monthOf(today());
   const keptNames = home.live((tx) => keptSpaces(tx, month));
   return { account, replica, home, month, keptNames };

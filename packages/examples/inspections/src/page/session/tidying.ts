@@ -26,7 +26,9 @@ export async function keepTidy(
     const spaces: Space<Inspections>[] = [];
     try {
       // Only an open space tells why its updates wait.
-      for (const name of await forgetOthers(device)) spaces.push(await device.replica.open(name));
+      for (const name of await forgetOthers(device)) {
+        spaces.push(await device.replica.open(name, { wait: false }));
+      }
     } catch (error) {
       if (error instanceof OxbowError && error.code === 'replica-closed') return;
       reportError(error);

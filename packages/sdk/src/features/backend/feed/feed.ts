@@ -6,6 +6,7 @@ import type { AppDefinition } from '../../../model/index.js';
 import { errorMessage, isSpaceId, OxbowError } from '../../../protocol/index.js';
 import { mustKnowOptions } from '../../../protocol/data/known-options.js';
 import { untilClosed } from '../backend-space.js';
+import { withLoadedSpaces } from '../loaded-spaces.js';
 import { LEASE_MS, type Lease } from '../locks/candidate.js';
 import { lockOf, type Lock } from '../locks/lead.js';
 import type { FeedChange, FeedRow, FeedWrite } from './change.js';
@@ -115,7 +116,7 @@ export async function observedFeed<A extends AppDefinition>(
     restore: (names, lease, done) =>
       run('`onRestore`', (call) => onRestore(names, call), lease, done),
   };
-  const own = await replica.open(FEEDS + name);
+  const own = await replica.open(FEEDS + name, { wait: false });
   let stop = (): void => undefined;
   try {
     if (signal?.aborted === true) return;
@@ -140,7 +141,8 @@ function run(
 ): Abort {
   const end = new AbortController();
   const { signal } = end;
-  void Promise.resolve().then(() => fn({ signal, lock: lockOf(lease, signal) })).then(
+  const handle = (): unknown => fn({ signal, lock: lockOf(lease, signal) });
+  void Promise.resolve().then(() => withLoadedSpaces(handle)).then(
     () => done(),
     (cause: unknown) => done(new OxbowError(
       'feed-failed', `${who} threw, and is called again: ${errorMessage(cause)}`, { cause })));

@@ -5,6 +5,7 @@ import type { AppDefinition } from '../../../model/index.js';
 import { errorMessage, OxbowError } from '../../../protocol/index.js';
 import { mustKnowOptions } from '../../../protocol/data/known-options.js';
 import { untilClosed } from '../backend-space.js';
+import { withLoadedSpaces } from '../loaded-spaces.js';
 import { LEASE_MS } from '../locks/candidate.js';
 import { lockOf, type Lock } from '../locks/lead.js';
 import { NOT_FAILED } from '../rows/jobs.js';
@@ -24,8 +25,9 @@ export interface Job {
 }
 
 /**
- * Does one job. It succeeds unless it throws or rejects. The type is that of a method, so that a
- * handler may declare the type of its arguments.
+ * Does one job. It succeeds unless it throws or rejects, and opening or querying a space that
+ * hasn't loaded throws `space-not-loaded` in it. The type is that of a method, so that a handler
+ * may declare the type of its arguments.
  */
 export type Handler = { handle(args: unknown, job: Job): unknown }['handle'];
 
@@ -125,7 +127,8 @@ function run(
       return new OxbowError('job-unknown', `No handler is named '${kind}'. Add it to \`work\`.`);
     }
     try {
-      await handler(args, { key, attempt, signal, lock: lockOf(lease, signal) });
+      const job = { key, attempt, signal, lock: lockOf(lease, signal) };
+      await withLoadedSpaces(() => handler(args, job));
       return undefined;
     } catch (cause) {
       return new OxbowError('job-failed', `The job '${kind}' threw: ${errorMessage(cause)}`, { cause });

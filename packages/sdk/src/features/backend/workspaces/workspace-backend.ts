@@ -53,7 +53,7 @@ export class WorkspaceBackend {
   /** Makes these homes list the workspace if their users are members, and only then. */
   async refreshHomes(workspace: string, allHomes: readonly string[]): Promise<void> {
     const { signal } = this.#server;
-    const repairs = await this.replica.open(REPAIRS);
+    const repairs = await this.replica.open(REPAIRS, { wait: false });
     const refresh = (homes: string[]) =>
       repairs.mutate.refreshHomes({ workspace, homes }).until('decided', { signal });
     try {

@@ -51,6 +51,8 @@ export interface LeaderTabFacts
    * The number of the last commit that is known to exist. Undefined until a server has named one.
    */
   readonly csn: number | undefined;
+  /** See `SpaceFacts`. A leader tab of 0.11 tells only `stalled`. */
+  readonly isDownloadStuck?: boolean | undefined;
 }
 
 export function statusOf<A extends AppDefinition>(
@@ -58,8 +60,11 @@ export function statusOf<A extends AppDefinition>(
 ): Omit<LeaderTabStatus, 'unsynced'> {
   const { identity: { profile }, sessions, now } = machine;
   const spaces = open.map((space) => {
-    const { csn = 0, behind, arriving, stalled, right, recovery } = machine.facts(space, now) ?? {};
-    return { space, csn: behind && csn + behind, arriving, stalled, right, recovery };
+    const { csn = 0, behind, arriving, stalled, isDownloadStuck, right, recovery } =
+      machine.facts(space, now) ?? {};
+    return {
+      space, csn: behind && csn + behind, arriving, stalled, isDownloadStuck, right, recovery,
+    };
   });
   const { isOnline } = sessions;
   return {
