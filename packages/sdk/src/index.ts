@@ -6,8 +6,8 @@ export type { SpacesOptions, SpacesPage, SyncOptions } from './api/features.js';
 export type { SpaceRight } from './replica/space/known-right.js';
 export type {
   AccessRule, App, ArgsListOf, ArgsOf, CheckTx, Deed, Inverse, Key, MergeContext, MutationContext,
-  MutationName, MutationOptions, Patch, ReadTx, RefusalPolicy, RowOf, ScanOf, ServerContext,
-  ServerRulesOf, SpacesTx, TableOf, TableReadTx, TableTx, Tx, UpdateFacts,
+  MutationName, MutationOptions, Patch, PutOptions, ReadTx, RefusalPolicy, RowOf, ScanOf,
+  ServerContext, ServerRulesOf, SpacesTx, TableOf, TableReadTx, TableTx, Tx, UpdateFacts,
 } from './model/index.js';
 // With `declaration: true`, TypeScript must be able to name the type of everything that an app
 // exports, and it can only use the entries of packages on which the app itself depends.

@@ -63,6 +63,27 @@ describe.each(buildsWith('kiosk.gz'))('the kiosk that build %s stored', (build) 
 
   if (build !== LAST_RELEASE) return;
 
+  test('has a client whose put gets an ordinary conflict if it would erase a change, and applies on a retry', async () => {
+    const { scene, folder, node, deviceOf } = await reopen();
+    const released = await releasedSdk<typeof today & { kiosks: typeof kiosks }>();
+    const cem = await scene.running(released.openReplica({
+      app: released.kiosks.corrected,
+      user: 'cem',
+      storage: released.file(join(folder, 'cem')),
+      sync: [released.server(node.urls[0] ?? '', { token: 'cem' })],
+    }));
+    const bar = await cem.open('cafe/bar');
+    await expect.poll(() => bar.read((tx) => tx.item.get('pen'), PATIENT), WAIT).toEqual(PEN);
+    cem.goOffline();
+    bar.mutate.stock({ ...PEN, price: 175 });
+    const ann = await deviceOf('ann');
+    await ann.bar.mutate.rename({ id: 'pen', title: 'Red pen' }).until('committed');
+    cem.goOnline();
+    await expect.poll(() => bar.conflicts, WAIT).toMatchObject([{ name: 'stock', outcome: { code: 'changed-meanwhile' } }]);
+    bar.conflicts[0]?.retry();
+    await expect.poll(() => ann.bar.query((tx) => tx.item.get('pen')), WAIT).toEqual({ ...PEN, price: 175 });
+  });
+
   test('has a client that syncs over HTTP behind a proxy that removes WebSockets', async () => {
     const { scene, folder, node, deviceOf } = await reopen();
     const released = await releasedSdk<typeof today & { kiosks: typeof kiosks }>();

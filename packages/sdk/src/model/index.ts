@@ -15,6 +15,7 @@ export {
 } from './define/form.js';
 export type { Form } from './define/form.js';
 export { withServerRules } from './define/server-rules.js';
+export type { PutOptions } from './rows/table-access.js';
 export type { FileRow } from './rows/file-row.js';
 export { freezeValue } from './values/freeze.js';
 export type {

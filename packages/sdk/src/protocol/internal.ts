@@ -41,6 +41,8 @@ export {
   IdsInTexts, mayBeInsideId, textIdReader, textLinkOf, type TextLink,
 } from './files/ids-in-texts.js';
 export * from './wire/latest-time.js';
+export * from './wire/replaced-rows.js';
+export type { ReplacedRow } from './data/update.js';
 export * from './wire/returning.js';
 export * from './wire/poll.js';
 export * from './wire/own-answer.js';

@@ -8,10 +8,11 @@
  * that the space has new work, and every latecomer is told.
  */
 import {
-  calledAt, isCoordination, isRecoveringHistory, isShownTable, PRIMARY, sameValue, wasCommitted,
-  type Effect, type Reader, type Update,
+  calledAt, isRecoveringHistory, PRIMARY, sameValue, wasCommitted, type Effect, type Reader,
+  type Update,
 } from '@oxbow/sdk/internal';
 import { begunMs } from './ledger/history-ids.js';
+import { isOfApp } from './ledger/writes.js';
 import { KEPT_MS, OVERTAKEN_TABLE, type Overtaken, type Position } from './shown/overtaken.js';
 
 /** Each source is named after the time at which its history began. */
@@ -81,5 +82,3 @@ export class NewWork {
     return madeIn === undefined ? this.#begunAt : Math.min(begunMs(madeIn) ?? 0, this.#begunAt - 1);
   }
 }
-
-const isOfApp = (effect: Effect): boolean => isShownTable(effect) && !isCoordination(effect.table);

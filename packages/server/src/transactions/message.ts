@@ -7,7 +7,7 @@
  */
 import {
   decodeEffects, decodeEntry, encodeEffects, encodeEntry, exactJson, type CommitEntry, type Effect,
-  type NamedRows, type SpaceId, type Standing, type UpdateId,
+  type NamedRows, type ReplacedRow, type ReplicaId, type SpaceId, type Standing, type UpdateId,
 } from '@oxbow/sdk/internal';
 import type { FoundRange, Want } from './fetched-rows.js';
 
@@ -60,6 +60,20 @@ export interface Made {
   } | undefined;
 }
 
+/** What the author of an update had seen of the rows that its blind puts replace in one space. */
+export interface Sight {
+  readonly puts: NamedRows['keys'];
+  readonly replica: ReplicaId;
+  /** The replica of a reissued update's first id, if all its commits are the author's own. */
+  readonly formerReplica?: ReplicaId | undefined;
+  /** The history of the numbers below, if the update names one. */
+  readonly history?: string | undefined;
+  /** The author had the commits up to this one, for the rows that `replaced` lacks. */
+  readonly csn: number;
+  /** See `Context.replaced`. */
+  readonly replaced?: readonly ReplacedRow[] | undefined;
+}
+
 /** What a space must know of an update that uses it and has another home. */
 export interface Visit {
   /** Shows whether the space was deleted after the update was made. */
@@ -72,6 +86,8 @@ export interface Visit {
   readonly asksForNewWork?: boolean | undefined;
   /** Only for a lost commit: the rows that it writes after reading them. */
   readonly buildsOn?: NamedRows['keys'] | undefined;
+  /** Set if the update has blind puts there, which must erase no unseen write. */
+  readonly sight?: Sight | undefined;
 }
 
 interface About {
@@ -128,6 +144,7 @@ export interface Rejection {
    * for everything that the mutation has read and written in the space. `deleted`: the space was
    * deleted after the update was made. `repeated`: the space has the id of this work of `transact`.
    * `too-late`: a recovered update would blindly overwrite rows of updates that had followed it.
+   * `changed-meanwhile`: a `put` would erase a write that its author never saw.
    *
    * `replaces-new-work` is the exception: the home runs the update again, and tells its author.
    */
@@ -135,7 +152,8 @@ export interface Rejection {
 }
 
 const FINAL = [
-  'full', 'full-of-ids', 'too-large', 'deleted', 'repeated', 'too-late', 'replaces-new-work',
+  'full', 'full-of-ids', 'too-large', 'deleted', 'repeated', 'too-late', 'changed-meanwhile',
+  'replaces-new-work',
 ] as const;
 
 export const isFinal = (why: Refusal): why is Rejection['why'] => FINAL.some((one) => one === why);

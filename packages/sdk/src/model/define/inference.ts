@@ -12,6 +12,7 @@ import type { Each, Words } from './list-parts.js';
 import type { Steps } from './step-types.js';
 import type { Rejection } from './rejection.js';
 import type { REMOVE } from '../rows/patch.js';
+import type { PutOptions } from '../rows/table-access.js';
 
 /** Fields of a row that can be its key or stand in an index. */
 export type KeyField<R> = keyof {
@@ -179,12 +180,13 @@ export interface TableReadTx<R, K, I> {
 /** A table that you can read and write: `tx.<table>` in a mutation. */
 export interface TableTx<R, In, K, I> extends TableReadTx<R, K, I> {
   /**
-   * Inserts a copy of the row, replacing any row with the same key. Because `put` doesn't read the
-   * old row, the update doesn't depend on it.
+   * Inserts a copy of the row, replacing any row with the same key. If the mutation hasn't read
+   * that row, and another device has written it since the author saw it, the server rejects the
+   * update with `changed-meanwhile`, unless you pass `{ overwrite: true }`.
    *
    * Errors: `bad-row`, `bad-key`, `bad-value`.
    */
-  put(row: In): void;
+  put(row: In, options?: PutOptions): void;
   /**
    * Like `put`, but never replaces a row. If the key is in use, it throws the rejection
    * `key-in-use`. Unless you catch it, that counts as a failed check, so the alternatives and

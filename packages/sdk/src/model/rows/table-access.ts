@@ -1,6 +1,7 @@
 /** The implementation of `tx.<table>`. Its type for apps is `TableTx` (inference.ts). */
 import { OxbowError } from '../../protocol/index.js';
 import { explain } from '../../protocol/data/explain.js';
+import { mustKnowOptions } from '../../protocol/data/known-options.js';
 import type { KeyText, Row, Value } from '../../protocol/index.js';
 import { copiedUnits, copyValue } from '../values/copy.js';
 import { freezeRow } from '../values/freeze.js';
@@ -16,7 +17,16 @@ import { rowToStore, Sources, type Edit } from './stored-values.js';
 import { hasFields, withStripped, type Fields } from '../values/stripped.js';
 import { TablePart } from './table-part.js';
 import { checkIndexed, keyOfRow, type TableShape } from './table-shape.js';
-import type { Transaction } from './transaction.js';
+import type { Transaction, Write } from './transaction.js';
+
+/** The options of `put`. */
+export interface PutOptions {
+  /**
+   * Lets the last write win. By default, the server rejects the update with `changed-meanwhile` if
+   * it would replace a row that another device has written since its author saw it.
+   */
+  readonly overwrite?: boolean | undefined;
+}
 
 const BY_KEY: ScanIndex = { name: PRIMARY, parts: 1 };
 
@@ -34,16 +44,20 @@ export class TableAccess {
   get(key: Value): Row | undefined {
     const text = keyText(key);
     const row = this.#part.row(text);
-    return row && this.#part.handOut(text, row);
+    if (row !== undefined) return this.#part.handOut(text, row);
+    this.#part.transaction.putWatch?.noteRead(this.#part.shape.name, text);
+    return undefined;
   }
 
   has(key: Value): boolean {
     return this.#part.row(keyText(key)) !== undefined;
   }
 
-  put(row: object): void {
+  put(row: object, options?: PutOptions): void {
+    if (options !== undefined) mustKnowOptions('put', options, { overwrite: true });
     this.#stepToWrite();
-    this.#store(row);
+    const write = this.#store(row);
+    if (options?.overwrite !== true) this.#part.transaction.putWatch?.notePut(write);
   }
 
   insert(row: object): void {
@@ -103,14 +117,14 @@ export class TableAccess {
     throw new OxbowError('table-mirrored', explain(() => `Cannot write to '${name}': a database owns it. Write there.`));
   }
 
-  #store(input: object, edit?: Edit, mustBeNew?: boolean): void {
+  #store(input: object, edit?: Edit, mustBeNew?: boolean): Write {
     const { shape, transaction } = this.#part;
     const row = asRow(copyValue(this.#valid(input, edit), transaction.call?.dev), shape.name);
     const units = copiedUnits();
     const key = keyOfRow(shape, row);
     if (mustBeNew && this.#part.row(key)) throw new KeyInUse(shape.name);
     checkIndexed(shape, row, () => this.#part.row(key));
-    this.#part.write(key, row, units);
+    return this.#part.write(key, row, units);
   }
 
   /** Returns the schema's output, except that stored values which the write passes along stay. */

@@ -49,6 +49,7 @@ export class TablePart {
   /** Returns the row as the app gets it. Errors: `row-not-migrated`. */
   handOut(key: KeyText, row: Row): Row {
     const { shape, transaction } = this;
+    transaction.putWatch?.noteRead(shape.name, key);
     this.mustBeMigrated(key, row);
     if (shape.schema && transaction.isWriting) transaction.rowsSeenIn(shape).rows.push(row);
     return freezeRow(row);
@@ -78,10 +79,10 @@ export class TablePart {
   }
 
   /** `units`: the size of the row as `copyValue` measures it. */
-  write(key: KeyText, row: Row | null, units: number): void {
+  write(key: KeyText, row: Row | null, units: number): Write {
     const known = this.#own(key);
+    const write = known ?? { table: this.shape.name, key, row };
     if (known === undefined) {
-      const write = { table: this.shape.name, key, row };
       this.transaction.addWrite(write, units);
       if (this.#first === undefined) this.#first = write;
       else (this.#others ??= new Map<KeyText, Write>()).set(key, write);
@@ -90,6 +91,7 @@ export class TablePart {
       known.row = row;
     }
     if (this.#ordered !== undefined) addTo(this.#ordered, key, row);
+    return write;
   }
 
   /**

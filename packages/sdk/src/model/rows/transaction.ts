@@ -10,6 +10,7 @@ import { OxbowError } from '../../protocol/index.js';
 import { withCure } from '../../protocol/data/with-cure.js';
 import { explain } from '../../protocol/data/explain.js';
 import type { Effect, KeyText, Row, Update } from '../../protocol/index.js';
+import { BlindPuts } from './blind-puts.js';
 import { Chance } from './chance.js';
 import * as modelLimits from '../values/limits.js';
 import type { RangeRead, Reader, ReadSet } from './reader.js';
@@ -22,6 +23,8 @@ export interface Call {
   readonly user: string | null;
   readonly isBehind?: boolean | undefined;
   readonly dev?: boolean | undefined;
+  /** See `Invocation`. */
+  readonly findsBlindPuts?: boolean | undefined;
   /**
    * Only in `transact` and in calls with an idempotency key. Returns a name for the next job of
    * this kind. Other work never gets that name, and the same work gets it again at each run.
@@ -78,6 +81,12 @@ export class Transaction {
   others: Others | undefined;
   /** False in a query, which shows a row whose step has failed as it is. */
   needsMigratedRows: boolean;
+  /**
+   * True while reads and puts count for `blindPuts`. Those of `authorize`, `server.after` and the
+   * constraints don't, because they neither use nor write what the author saw.
+   */
+  isWatchingPuts = false;
+  #blindPuts: BlindPuts | undefined;
   #seen: Map<TableShape, SeenRows> | undefined;
   #phase: Phase = 'reading';
   // How many steps were taken, at most `stepsMax` + 1.
@@ -104,9 +113,19 @@ export class Transaction {
    * Begins a phase. Random numbers start again in each phase. So an id that `apply` draws does not
    * depend on how many alternatives were checked before.
    */
-  enter(phase: Phase): void {
+  enter(phase: Phase, mayWatchPuts = false): void {
     this.#phase = phase;
     this.#chance = undefined;
+    this.isWatchingPuts = mayWatchPuts && this.call?.findsBlindPuts === true;
+  }
+
+  /** Undefined while reads and puts don't count. */
+  get putWatch(): BlindPuts | undefined {
+    return this.#home.isWatchingPuts ? (this.#blindPuts ??= new BlindPuts()) : undefined;
+  }
+
+  blindPuts(): readonly Effect[] | undefined {
+    return this.#blindPuts?.list();
   }
 
   /** The rows of this table that a `put` may move or copy. */
@@ -245,6 +264,7 @@ export class Transaction {
    */
   dropWrites(): void {
     this.#writes = undefined;
+    this.#blindPuts?.dropPuts();
     this.#seen = undefined;
     this.#units = 0;
   }

@@ -116,7 +116,9 @@ function executeParsed(
   const effects = isRejected ? NO_EFFECTS : transaction.effects();
   const { steps, units } = transaction;
   const reads = transaction.reads();
-  const execution = { outcome, effects, reads, opaque: false, steps, units, broken: run.broken };
+  const blindPuts = isRejected ? undefined : transaction.blindPuts();
+  const { broken } = run;
+  const execution = { outcome, effects, reads, blindPuts, opaque: false, steps, units, broken };
   return others === undefined ? execution : { ...execution, ...others.result(isRejected) };
 }
 
@@ -213,7 +215,7 @@ function write(
 ): Outcome | BrokenConstraint {
   const { app, transaction, others, context } = run;
   let broken: BrokenConstraint | undefined;
-  transaction.enter('writing');
+  transaction.enter('writing', true);
   forgetRejection();
   try {
     const result = merge ? merge() : run.definition.apply(run.tx, args, context);
@@ -245,6 +247,7 @@ function settle(run: Run, args: Value, outcome: Outcome, result: unknown): Outco
   mustBeDone(result);
   mustHaveNoRejection(outcome === MERGED ? 'merge' : 'apply');
   if (run.server?.rules.after === undefined) return outcome;
+  run.transaction.isWatchingPuts = false;
   const last: unknown = run.server.rules.after(run.tx, args, run.server.context);
   if (last instanceof Rejection) return rejectedBy(last);
   mustBeDone(last);
@@ -272,7 +275,7 @@ function refusal<C>(
   { transaction, tx }: Run, args: Value, { rules, context }: Predicates<C>, name: Question,
 ): Rejection | undefined {
   if (rules[name] === undefined) return undefined;
-  transaction.enter('reading');
+  transaction.enter('reading', name === 'check');
   forgetRejection();
   let verdict: Verdict;
   try {

@@ -14,6 +14,8 @@ export interface Part {
   /** Empty if the update was rejected. */
   readonly effects: readonly Effect[];
   readonly reads: ReadSet;
+  /** See `Execution`. */
+  readonly blindPuts?: readonly Effect[] | undefined;
 }
 
 /**
@@ -42,6 +44,8 @@ export interface Execution {
    */
   readonly effects: readonly Effect[];
   readonly reads: ReadSet;
+  /** Those of the effects that are blind puts (rows/blind-puts.ts), if the invocation asks. */
+  readonly blindPuts?: readonly Effect[] | undefined;
   /** What the update did in other spaces. Undefined if its mutation uses only one space. */
   readonly parts?: ReadonlyMap<SpaceId, Part> | undefined;
   /**
@@ -88,6 +92,8 @@ export interface Invocation {
    * schemas of this version are then accepted.
    */
   readonly isBehind?: boolean | undefined;
+  /** True if the result must have its `blindPuts`, which a rebase doesn't need. */
+  readonly findsBlindPuts?: boolean | undefined;
   /** This gets the error that makes the update fail with `mutation-failed`. */
   readonly onThrown?: ((error: unknown) => void) | undefined;
   /**

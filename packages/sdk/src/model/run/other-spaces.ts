@@ -77,7 +77,8 @@ export class OtherSpaces implements NamedSpaces {
       // A rejected update has no effects, but its reads still count: when these rows change, the
       // update may be accepted.
       const effects = isRejected ? NO_EFFECTS : transaction.effects();
-      parts.set(space, { effects, reads: transaction.reads() });
+      const blindPuts = isRejected ? undefined : transaction.blindPuts();
+      parts.set(space, { effects, reads: transaction.reads(), blindPuts });
     }
     return { parts, missing: this.#missing };
   }

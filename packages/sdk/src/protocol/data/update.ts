@@ -88,7 +88,23 @@ export interface Context {
   readonly sawFailedRow?: boolean | undefined;
   /** Set if the update goes to a server that recovers lost work. Commits leave it out. */
   readonly was?: FormerPlace | undefined;
+  /**
+   * The rows that the update's first run has replaced with `put`, without having read them. It is
+   * empty if the author had no commits, although `csn` was renewed. Commits leave it out.
+   */
+  readonly replaced?: readonly ReplacedRow[] | undefined;
+  /**
+   * True if the update retries a `changed-meanwhile`. It may then replace rows in spaces that its
+   * author doesn't have, and so could never see. Commits leave it out.
+   */
+  readonly overwrites?: boolean | undefined;
 }
+
+/**
+ * The hashes of a row's place and of its content (wire/replaced-rows.ts). Its author has seen what
+ * the commits up to `csn` wrote there, and the pending updates of other devices in `seen`.
+ */
+export type ReplacedRow = readonly [name: number, hash: number, csn: number, ...seen: number[]];
 
 /** Names a lost commit by its update, for the cases in which its number is not enough. */
 export interface PriorCommit {

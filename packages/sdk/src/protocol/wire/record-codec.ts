@@ -14,7 +14,7 @@ import * as limits from '../data/limits.js';
 import type { PageRow } from './message.js';
 import type {
   CommitEntry, Context, Effect, FormerPlace, LedgerLine, Mark, Needs, Order, Outcome, PlaceOfUpdate,
-  Predecessor, Row, Update, UpdateBody,
+  Predecessor, ReplacedRow, Row, Update, UpdateBody,
 } from '../data/update.js';
 import type { SeenUpdate } from '../data/seen-update.js';
 import { decodeValue, encodeValue, isPlain, valueFields } from '../data/value.js';
@@ -360,7 +360,17 @@ function readContext(value: unknown, at: number): Context {
   if (fields.sawFailedRow === true) context.sawFailedRow = true;
   if (fields.isExpendable === true) context.isExpendable = true;
   if (fields.was !== undefined) context.was = inField(fields.was, 'was', readFormerPlace);
+  if (fields.replaced !== undefined) {
+    context.replaced = list(fields.replaced, 'replaced', limits.replacedMax, readReplaced);
+  }
+  if (fields.overwrites === true) context.overwrites = true;
   return context;
+}
+
+function readReplaced(value: unknown): ReplacedRow {
+  const [row, hash, csn, ...seen] =
+    list(value, '', 3 + limits.seenWritersMax, (one) => integer(one, '', -(2 ** 31)));
+  return [row ?? 0, hash ?? 0, integer(csn, '[2]'), ...seen];
 }
 
 function readSeen(value: unknown): SeenUpdate {

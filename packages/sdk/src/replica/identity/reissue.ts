@@ -157,8 +157,11 @@ export function reissued(
   // An update that was never sent gets another first id, which its undo must name.
   const origins = new Map<string, Needs['undone']>();
   return entries.map((old, index) => {
-    const context = contextAfter(old.update, state, rests.get(old), seen[index]);
+    let context = contextAfter(old.update, state, rests.get(old), seen[index]);
     const formerly = isUnheard(old) ? old.update.formerly : old.firstId;
+    // Nothing else would tell the server that its author had none of the present rows.
+    const hadNoRows = formerly === undefined && old.update.context.csn === 0 && context.csn > 0;
+    if (hadNoRows) context = { ...context, replaced: context.replaced ?? [] };
     const { name, version, args, at, needs, app, order } = old.update;
     const undone = needs?.undoes && origins.get(updateKey(needs.undoes));
     const update = withUnknownNamed(state, {
@@ -222,9 +225,11 @@ function contextAfter(
 ): Context {
   const { csn, aheadMs, spaces, dates, histories, seen, lost, was, sawFailedRow, isUnsure } =
     old.context;
+  const { replaced, overwrites } = old.context;
   const known = csn > 0 ? { [space]: csn, ...spaces } : spaces;
   return {
     ...context, awaited, seen, aheadMs, sawFailedRow, histories, spaces: known, dates, lost,
+    replaced, overwrites,
     // Nobody has watched for a commit under the first id since the last reissue or export.
     ...((old.formerly ?? isUnsure ?? old.rescued) && { isUnsure: true }),
     ...(was && { was: { ...was, isLost: undefined, ...rest } }),

@@ -90,8 +90,8 @@ export interface Neighbours {
   begin(layers: Layers): Batch;
   /** The rows of other spaces for an update that comes last in all of them. */
   onTop(layers: Layers): NamedSpaces;
-  /** The rows that the user sees in another space. Undefined if it isn't open. */
-  topOf(space: SpaceId): Reader | undefined;
+  /** The pending rows of another space, on top of its committed ones. Undefined if it is closed. */
+  overlayOf(space: SpaceId): Overlay | undefined;
   /**
    * Runs a new update. It must come last in all spaces that it writes to, so it may get a higher
    * Lamport counter.

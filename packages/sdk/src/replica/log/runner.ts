@@ -104,10 +104,10 @@ export class Runner<A extends AppDefinition = AppDefinition> {
     );
   }
 
-  /** `others`: needed for mutations that write to several spaces. */
+  /** `others` is for mutations over several spaces, and `findsBlindPuts` for a first run. */
   run(
     entry: Pick<LogEntry, 'update' | 'user' | 'refusal' | 'parsed'>, reader: Reader,
-    others?: NamedSpaces,
+    others?: NamedSpaces, findsBlindPuts = false,
   ): Execution {
     const { update, user } = entry;
     const refusal = entry.refusal ?? (update.context.sawFailedRow ? ON_FAILED_ROW : undefined);
@@ -118,7 +118,7 @@ export class Runner<A extends AppDefinition = AppDefinition> {
     isRunning = true;
     try {
       const execution = execute(this.app, reader, {
-        update, user, side: 'client', dev, parsed, refusal, isBehind, others,
+        update, user, side: 'client', dev, parsed, refusal, isBehind, others, findsBlindPuts,
         space: this.#space, onThrown: (cause) => this.#threw(update, cause),
       });
       if (fitsEntry(update, user, execution)) return execution;

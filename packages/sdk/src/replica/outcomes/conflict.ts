@@ -9,6 +9,7 @@ import * as limits from '../../protocol/data/limits.js';
 import type {
   Context, Effect, Needs, UpdateId, Value, VersionVector,
 } from '../../protocol/index.js';
+import { CHANGED_MEANWHILE } from '../../protocol/wire/replaced-rows.js';
 import type { LogEntry } from '../log/log.js';
 import type { FinalOutcome } from '../log/receipt.js';
 
@@ -177,10 +178,11 @@ export function requestOf(record: ConflictRecord): NonNullable<Needs['retries']>
   return hasRun ? { ...id, at, hasRun: true } : retries ?? { ...firstId, at };
 }
 
-/** What the retry of a lost update says about the lost history, in addition to the `present`. */
+/** What a retry says about a lost history or a refused `put`, in addition to the `present`. */
 export function contextOfRetry(record: ConflictRecord, present: Context): Partial<Context> {
-  const { lost, seen, firstId, retries, changed } = record;
+  const { lost, seen, firstId, retries, changed, outcome } = record;
   return {
+    ...(outcome.kind === 'rejected' && outcome.code === CHANGED_MEANWHILE && { overwrites: true }),
     // Even an empty `lost` makes `conflictRecord` pass both lists on to the next retry.
     ...((lost ?? seen) && { lost: lost ?? {} }),
     ...(seen && { seen: [...present.seen ?? [], ...seen].slice(0, limits.awaitedMax) }),

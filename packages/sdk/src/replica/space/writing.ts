@@ -20,6 +20,7 @@ import { dated } from '../identity/reissue.js';
 import { LogEntry } from '../log/log.js';
 import type { Layers } from '../log/layers.js';
 import type { Runner } from '../log/runner.js';
+import { noteReplacedRows } from './replaced-rows.js';
 import type { SpaceState } from './state.js';
 
 /** A call of a mutation. */
@@ -63,11 +64,12 @@ export function firstRun<A extends AppDefinition>(
     const maySeenBeCut = entry.update.context.seen?.length === limits.awaitedMax;
     // The other spaces must know during the first run that this is an undo (predecessors.ts).
     if (undoes) entry.update = { ...entry.update, needs: needsOf([], 'reject', undoes) };
-    const execution =
-      layers.neighbours?.run(layers, entry) ?? runner.run(entry, layers.overlay.top);
+    const execution = layers.neighbours?.run(layers, entry)
+      ?? runner.run(entry, layers.overlay.top, undefined, true);
     // An undo gives stored rows back, with the fields of newer releases.
     if (undoes === undefined) dropStrippedArgs(layers, entry, execution);
     noteNeeds(layers, entry, execution, undoes);
+    noteReplacedRows(state.space, layers, entry, execution);
     return { entry, execution, maySeenBeCut };
   });
 }
@@ -166,7 +168,7 @@ function rowsOverwrittenBy({ effects, parts }: Execution, { overlay, neighbours 
   const rowsIn = (reader: Reader | undefined, written: readonly Effect[]): Row[] =>
     written.map(({ table, key }) => reader?.row(table, key)).filter((row) => row !== undefined);
   const elsewhere = [...parts ?? []]
-    .flatMap(([space, part]) => rowsIn(neighbours?.topOf(space), part.effects));
+    .flatMap(([space, part]) => rowsIn(neighbours?.overlayOf(space)?.top, part.effects));
   return [...rowsIn(overlay.top, effects), ...elsewhere];
 }
 

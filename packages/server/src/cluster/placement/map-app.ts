@@ -92,7 +92,7 @@ export const mapApp = defineApp({
       apply: (tx, { changes }) => {
         for (const { name, node } of changes) {
           if (node === undefined) tx.node.delete(name);
-          else tx.node.put({ id: name, ...node });
+          else tx.node.put({ id: name, ...node }, { overwrite: true });
         }
       },
     }),
@@ -181,7 +181,7 @@ export const mapApp = defineApp({
           }
         }
         const row = newRow({ group, slots, wish, voters, areInUse: true });
-        tx.partition.put({ id: keyOf(group), ...row });
+        tx.partition.put({ id: keyOf(group), ...row }, { overwrite: true });
         tx.intention.update(String(group), { step: 'beginning', emptied });
       },
     }),

@@ -26,6 +26,7 @@ import type { RecentLogBounds } from '../store/recent-log.js';
 import type { KeptCommit } from '../store/state-store.js';
 import { authorOfOrdinary, decodeKept, ifReadable, isDecoded } from '../store/stored-commits.js';
 import { SERVER_REPLICA } from '../running/migrate.js';
+import type { Write } from './writes.js';
 import { FirstIds, hasFirstIdIn, isAboutFirstId } from './first-ids.js';
 import { erasureIn, type Deletion } from '../store/erasure.js';
 
@@ -58,6 +59,8 @@ interface Coverage {
   readonly erased?: Deletion;
   /** The latest times include all commits after this one. Older versions leave it out. */
   readonly timesSince?: number;
+  /** See `LastWriters`. Without it, any device may have made the commits that are gone. */
+  readonly writers?: readonly Write[];
 }
 
 interface Unseen {
@@ -87,6 +90,8 @@ export interface OutcomesConfig {
   readonly csn: number;
   /** Returns the commits that are in memory now, without a gap. */
   readonly present?: () => readonly CommitEntry[];
+  /** Returns the devices that have last written to the space. */
+  readonly lastWriters?: () => readonly Write[];
   /** True if the replica belongs to another user. */
   readonly isAnothers: (replica: ReplicaId, user: string | null) => boolean;
 }
@@ -96,6 +101,7 @@ export class Outcomes {
   readonly #tables: Tables;
   readonly #bounds: OutcomesBounds;
   readonly #isAnothers: OutcomesConfig['isAnothers'];
+  readonly #lastWriters: OutcomesConfig['lastWriters'];
   #coverage: Coverage;
   /**
    * The results that their authors may not have seen yet, for each author in the order of the
@@ -116,13 +122,14 @@ export class Outcomes {
   /** True if a planned row can't be worked out from the commits again after a restart. */
   #hasUrgentRow = false;
 
-  constructor({ tables, bounds, entries, csn, isAnothers, present }: OutcomesConfig) {
+  constructor({ tables, bounds, entries, csn, isAnothers, present, lastWriters }: OutcomesConfig) {
+    this.#lastWriters = lastWriters;
     this.#isAnothers = isAnothers;
     this.#tables = tables;
     this.#bounds = bounds;
     this.firstIds = new FirstIds(tables);
     const before = csn - entries.length;
-    const stored = coverageIn(tables.row(OUTCOME_TABLE, COVERAGE_KEY));
+    const stored = coverageOf(tables);
     this.#coverage = stored !== undefined && stored.through >= before
       ? stored : { since: before, through: before };
     // In a new space, `noteTime` sees every commit, so none has to be decoded a second time.
@@ -310,6 +317,8 @@ export class Outcomes {
     // One commit can have two rows, of which only the first was taken.
     const [next] = this.#unwritten;
     this.#coverage = { ...this.#coverage, through: next === undefined ? csn : next.csn - 1 };
+    const writers = this.#lastWriters?.();
+    if (writers !== undefined) this.#coverage = { ...this.#coverage, writers: [...writers] };
     this.#entries = 0;
     this.#chars = 0;
     this.#hasUrgentRow = false;
@@ -355,12 +364,16 @@ const charsOf = ({ key, row }: Effect): number => encodeRow([key, row ?? {}]).le
 export const coverageEffect = (coverage: Coverage): Effect =>
   ({ table: OUTCOME_TABLE, key: COVERAGE_KEY, row: { ...coverage } });
 
+export const coverageOf = (rows: Pick<Tables, 'row'>): Coverage | undefined =>
+  coverageIn(rows.row(OUTCOME_TABLE, COVERAGE_KEY));
+
 function coverageIn(row: Row | undefined): Coverage | undefined {
-  const { since, through, importCsn, erased, timesSince } = row ?? {};
+  const { since, through, importCsn, erased, timesSince, writers } = row ?? {};
   if (typeof since !== 'number' || typeof through !== 'number') return undefined;
   return {
     since, through, ...(typeof importCsn === 'number' && { importCsn }),
     ...(typeof timesSince === 'number' && { timesSince }),
+    ...(Array.isArray(writers) && { writers }),
     // reason: only `Outcomes` writes this field.
     ...(erased !== undefined && { erased: erased as Deletion }),
   };
@@ -368,7 +381,7 @@ function coverageIn(row: Row | undefined): Coverage | undefined {
 
 /** True if the rows have everything that must outlast this commit, so that it may be deleted. */
 export function isCovered(rows: Pick<Tables, 'row'>, entry: CommitEntry): boolean {
-  const { through = 0, erased } = coverageIn(rows.row(OUTCOME_TABLE, COVERAGE_KEY)) ?? {};
+  const { through = 0, erased } = coverageOf(rows) ?? {};
   if (entry.csn > through) return false;
   // Older versions moved `through` without writing the erasure or the first ids.
   if (erasureIn(entry) !== undefined) return erased !== undefined;
@@ -387,5 +400,5 @@ export function firstUncoveredCsn(text: string | null | undefined): number | und
 
 /** What `since` is for a client that counts this server's commits, and not a former group's. */
 export function sinceOnThisServer(tables: Tables, since: number): number {
-  return Math.min(since, coverageIn(tables.row(OUTCOME_TABLE, COVERAGE_KEY))?.importCsn ?? since);
+  return Math.min(since, coverageOf(tables)?.importCsn ?? since);
 }

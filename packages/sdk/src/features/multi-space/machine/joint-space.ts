@@ -18,7 +18,7 @@ import type { Batch, ChangeLog, Layers, Neighbours } from '../../../replica/log/
 import { JointLog, noRows, PartEntry, type Joint, type Neighbour } from './joint-log.js';
 import { JointRebase } from './joint-rebase.js';
 import type { LogEntry } from '../../../replica/log/log.js';
-import { rowsAt } from '../../../replica/log/overlay.js';
+import { rowsAt, type Overlay } from '../../../replica/log/overlay.js';
 
 /** Keeps the updates of this device in their order across spaces. All spaces share it. */
 export interface AuthorOrder {
@@ -51,17 +51,17 @@ export class JointSpace implements Neighbours, Joint {
   }
 
   onTop({ runner: { app } }: Layers): OtherSpaces {
-    const rowsOf = (space: SpaceId) => this.topOf(space) ?? noRows(app);
+    const rowsOf = (space: SpaceId) => this.overlayOf(space)?.top ?? noRows(app);
     return new OtherSpaces({ home: this.space, rowsOf });
   }
 
-  topOf(space: SpaceId): Reader | undefined {
-    return this.find(space)?.layers.overlay.top;
+  overlayOf(space: SpaceId): Overlay | undefined {
+    return this.find(space)?.layers.overlay;
   }
 
   run(layers: Layers, entry: LogEntry): Execution {
     if (this.log.size === 0) this.#used.clear();
-    const run = layers.runner.run(entry, layers.overlay.top, this.onTop(layers));
+    const run = layers.runner.run(entry, layers.overlay.top, this.onTop(layers), true);
     let { lamport, context } = entry.update;
     // Only an update that repeats a lost commit has a date already. It is as old as that commit.
     const lostAt = context.dates?.[this.space] ?? Infinity;

@@ -15,7 +15,7 @@ export function cleanText(rows: TableTx<TextRow, TextRow, 'id', NoIndexes>, id: 
   const stale = rows.scan().startsWith(prefixOf(id)).all()
     .filter((row) => row.marks !== undefined && shownIn(row) === 0);
   for (const { id: key, parts, next } of stale.slice(0, CLEANED_ROWS_MAX)) {
-    rows.put(rowOf(key, parts, next, undefined));
+    rows.put(rowOf(key, parts, next, undefined), { overwrite: true });
   }
   return stale.length <= CLEANED_ROWS_MAX;
 }

@@ -121,7 +121,7 @@ function rowsIn(rows: Writing, text: string): TextRows {
     prefix,
     get: (id) => rows.get(prefix + id),
     last: (id) => rows.scan().between([`${prefix}${bunchOf(id)}/`], [`${prefix}${id}!`]).reverse().first(),
-    put: (row) => rows.put(row),
+    put: (row) => rows.put(row, { overwrite: true }),
   };
 }
 
@@ -177,7 +177,7 @@ export function deleteText(rows: Writing, id: string, rowsMax = DELETED_ROWS_MAX
   const found = rows.scan().startsWith(prefix).limit(most + 1).all();
   for (const row of found) rows.delete(row.id);
   if (found.length <= most) return true;
-  rows.put({ id: prefix, parts: [], next: null, isDeleted: true });
+  rows.put({ id: prefix, parts: [], next: null, isDeleted: true }, { overwrite: true });
   return false;
 }
 

@@ -190,7 +190,7 @@ export function defineWorkspaces<Role extends string>(options: WorkspacesOptions
     dismissNotice: define({
       args: ofWorkspace,
       apply: (tx, { workspace: id }) => {
-        if (tx.formerWorkspace.has(id)) tx.formerWorkspace.put({ id });
+        if (tx.formerWorkspace.has(id)) tx.formerWorkspace.put({ id }, { overwrite: true });
       },
     }),
 

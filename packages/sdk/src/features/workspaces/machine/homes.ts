@@ -27,5 +27,6 @@ export function removeFromHome(home: HomeTx, id: string, reason: 'left' | 'remov
   const listed = home.workspace.get(id);
   if (listed === undefined) return;
   home.workspace.delete(id);
-  home.formerWorkspace.put(reason === 'left' ? { id } : { id, notice: { reason, name: listed.name } });
+  const former = reason === 'left' ? { id } : { id, notice: { reason, name: listed.name } };
+  home.formerWorkspace.put(former, { overwrite: true });
 }

@@ -1,0 +1,49 @@
+/**
+ * Finds the *blind* puts of one execution in one space: those whose row the mutation had not been
+ * given before. Such a `put` is made from what its author saw, so the server refuses it if it would
+ * erase a later write. The read set can't tell them from the others, because it also has what
+ * `has`, the schema and the constraints have looked up.
+ */
+import type { Effect, KeyText } from '../../protocol/index.js';
+
+/** Up to this many puts, searching a list takes less time than building a set. */
+const SEARCHES_MAX = 8;
+
+export class BlindPuts {
+  /** Tables and keys in turns, because a scan may add thousands and be followed by no `put`. */
+  readonly #read: string[] = [];
+  #searches = 0;
+  #names: Set<string> | undefined;
+  #puts: Effect[] = [];
+
+  noteRead(table: string, key: KeyText): void {
+    this.#read.push(table, key);
+  }
+
+  /** `write` is the object that later writes to the same key change. */
+  notePut(write: Effect): void {
+    if (!this.#hasRead(write)) this.#puts.push(write);
+  }
+
+  dropPuts(): void {
+    this.#puts = [];
+  }
+
+  /** The rows as the execution leaves them, without those that it has deleted again. */
+  list(): readonly Effect[] | undefined {
+    const puts = this.#puts.length > 1 ? [...new Set(this.#puts)] : this.#puts;
+    const left = puts.filter(({ row }) => row !== null);
+    return left.length > 0 ? left : undefined;
+  }
+
+  #hasRead({ table, key }: Effect): boolean {
+    const read = this.#read;
+    if (++this.#searches <= SEARCHES_MAX) {
+      return read.some((one, at) => one === key && at % 2 === 1 && read[at - 1] === table);
+    }
+    const names = (this.#names ??= new Set());
+    for (let at = 0; at < read.length; at += 2) names.add(`${read[at]} ${read[at + 1]}`);
+    read.length = 0;
+    return names.size > 0 && names.has(`${table} ${key}`);
+  }
+}

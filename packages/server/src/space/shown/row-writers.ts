@@ -1,0 +1,74 @@
+/**
+ * Finds the devices that have written a row since some commit. A device may return with thousands
+ * of updates, and searching the commits for each of them would take quadratic time. So the commits
+ * are indexed, but only once somebody asks, which most spaces never do.
+ */
+import { nameOfUpdate, type Effect } from '@oxbow/sdk/internal';
+import { addWrite, isOfApp, writerOf, type Commits, type Write } from '../ledger/writes.js';
+
+/** Beyond this, the index starts again with the commits that the log still has. */
+const ROWS_MAX = 131_072;
+
+const nameOf = ({ table, key }: Pick<Effect, 'table' | 'key'>): string => `${table} ${key}`;
+
+export class RowWriters {
+  readonly #commits: Commits;
+  readonly #rows = new Map<string, Write[]>();
+  /** The index has the commits after `#from`, up to `#to`. */
+  #from: number;
+  #to: number;
+  /** True if the log has no commits up to `#from`. */
+  #isWhole = false;
+  #rowsMax = ROWS_MAX;
+
+  constructor(commits: Commits, csn: number) {
+    this.#commits = commits;
+    this.#from = csn;
+    this.#to = csn;
+  }
+
+  /** The last commit that anybody has asked about. */
+  get lastCsn(): number {
+    return this.#to;
+  }
+
+  /** Returns undefined if the commits after `csn` are no longer all known. */
+  after(csn: number, row: Pick<Effect, 'table' | 'key'>): readonly Write[] | undefined {
+    if (this.#rows.size > this.#rowsMax || (csn < this.#from && !this.#isWhole)) {
+      this.#rows.clear();
+      this.#from = 0;
+      this.#to = 0;
+      this.#isWhole = true;
+      this.#catchUp();
+      this.#rowsMax = this.#rows.size + ROWS_MAX;
+    }
+    this.#catchUp();
+    if (csn < this.#from) return undefined;
+    return this.#rows.get(nameOf(row))?.filter((write) => write.csn > csn) ?? [];
+  }
+
+  #catchUp(): void {
+    const headCsn = this.#commits.headCsn();
+    if (this.#to === headCsn) return;
+    const entries = this.#commits.after(this.#to);
+    const before = (entries[0]?.csn ?? headCsn + 1) - 1;
+    if (before > this.#to) {
+      this.#rows.clear();
+      this.#from = before;
+      this.#isWhole = true;
+    }
+    this.#to = headCsn;
+    for (const entry of entries) {
+      const replica = writerOf(entry);
+      if (replica === undefined) continue;
+      const { csn, id, of, body, effects } = entry;
+      const name = of ? undefined : body && nameOfUpdate(body.formerly ?? id, body.at);
+      const write = { replica, csn, name };
+      for (const effect of effects.filter(isOfApp)) {
+        const writes = this.#rows.get(nameOf(effect));
+        if (writes === undefined) this.#rows.set(nameOf(effect), [write]);
+        else addWrite(writes, write);
+      }
+    }
+  }
+}
