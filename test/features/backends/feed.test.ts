@@ -26,7 +26,7 @@ const appOf = (version: 1 | 2) => defineApp({
   },
   mutations: {
     ...coordination.mutations,
-    put: mutation({ args: unchecked<Card>(), apply: (tx, card) => tx.card.put(card) }),
+    put: mutation({ args: unchecked<Card>(), apply: (tx, card) => tx.card.put(card, { overwrite: true }) }),
     remove: mutation({ args: unchecked<Pick<Card, 'id'>>(), apply: (tx, { id }) => tx.card.delete(id) }),
   },
   access: { from: (space) => space.split('/')[0] ?? space, right: (tx, user) => (tx.card.has(user) ? 'r' : undefined) },

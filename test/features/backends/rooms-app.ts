@@ -17,7 +17,7 @@ export const app = defineApp({
       args: unchecked<{ id: string }>(),
       spaces: () => ['jobs/mail'],
       check: (tx, { id }) => !tx.booking.has(id),
-      apply: (tx, { id }) => tx.booking.put({ id, by: tx.user }),
+      apply: (tx, { id }) => tx.booking.put({ id, by: tx.user }, { overwrite: true }),
       server: { after: (tx, { id }) => enqueue(tx.in('jobs/mail'), 'confirm', { id, by: tx.user }) },
     }),
     add: mutation({
@@ -28,7 +28,7 @@ export const app = defineApp({
     guarded: mutation({
       args: unchecked<{ id: string; locks: string; ticket: string }>(),
       spaces: ({ locks }) => [locks],
-      apply: (tx, { id }) => tx.booking.put({ id, by: tx.user }),
+      apply: (tx, { id }) => tx.booking.put({ id, by: tx.user }, { overwrite: true }),
       server: { check: (tx, lock) => holds(tx.in(lock.locks), lock) || reject('lock-lost') },
     }),
   },

@@ -218,7 +218,7 @@ describe('after a new version of the app, an old call', () => {
   const tables = { note: table<{ id: string; value: unknown }>()({ key: 'id' }) };
   const appOf = (version: number, options: object) => defineApp({
     name: 'shop', version, tables,
-    mutations: { remind: mutation({ description: 'Reminds.', args: z.unknown(), apply: (tx, value) => tx.note.put({ id: 'a', value }), ...options }) },
+    mutations: { remind: mutation({ description: 'Reminds.', args: z.unknown(), apply: (tx, value) => tx.note.put({ id: 'a', value }, { overwrite: true }), ...options }) },
   });
   const next = {
     version: 2, args: z.object({ dueMs: z.number(), printed: z.date() }),

@@ -23,7 +23,7 @@ import { post } from './shop.js';
 
 const app = defineApp({
   name: 'notes', version: 1, files: {}, tables: { note: table<{ id: string }>()({ key: 'id' }) },
-  mutations: { note: mutation({ description: 'Adds a note.', args: z.string(), apply: (tx, id) => tx.note.put({ id }) }) },
+  mutations: { note: mutation({ description: 'Adds a note.', args: z.string(), apply: (tx, id) => tx.note.put({ id }, { overwrite: true }) }) },
   queries: { notes: query({ description: 'Lists the notes.', run: (tx) => tx.note.all() }) },
 });
 

@@ -34,7 +34,7 @@ export const app = defineApp({
     member: table<{ id: string; right: 'r' | 'w' | 'rw' }>()({ key: 'id' }),
   },
   mutations: {
-    stock: mutation({ description: 'Sets the stock of an article.', args: Item, apply: (tx, item) => tx.item.put(item) }),
+    stock: mutation({ description: 'Sets the stock of an article.', args: Item, apply: (tx, item) => tx.item.put(item, { overwrite: true }) }),
     pick: mutation({
       description: 'Takes articles out of stock. Rejects with too-few.',
       args: Pick,
@@ -51,13 +51,13 @@ export const app = defineApp({
       upgrade: { 1: (text: string) => ({ value: text }) },
       apply: (tx, { value }) => tx.note.put({ id: tx.id(), value }),
     }),
-    plan: mutation({ description: 'Stores a plan.', args: Plan, apply: (tx, value) => tx.note.put({ id: 'plan', value }) }),
+    plan: mutation({ description: 'Stores a plan.', args: Plan, apply: (tx, value) => tx.note.put({ id: 'plan', value }, { overwrite: true }) }),
     leave: mutation({ description: 'Ends the membership of the user.', apply: (tx) => void tx.member.delete(tx.user ?? '') }),
     invite: mutation({
       description: 'Gives a user a right.',
-      args: z.object({ id: z.string(), right: z.enum(['r', 'w', 'rw']) }), apply: (tx, member) => tx.member.put(member),
+      args: z.object({ id: z.string(), right: z.enum(['r', 'w', 'rw']) }), apply: (tx, member) => tx.member.put(member, { overwrite: true }),
     }),
-    hidden: mutation({ apply: (tx) => tx.note.put({ id: 'hidden', value: 1 }) }),
+    hidden: mutation({ apply: (tx) => tx.note.put({ id: 'hidden', value: 1 }, { overwrite: true }) }),
   },
   queries: {
     low: query({

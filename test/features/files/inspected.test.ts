@@ -10,7 +10,7 @@ interface Report { id: string; photos: { file: string }[] }
 const app = defineApp({
   name: 'reports', version: 1, files: {}, presence: unchecked<{ cell: string }>(),
   tables: { report: table<Report>()({ key: 'id' }) },
-  mutations: { put: mutation({ args: unchecked<Report>(), apply: (tx, report) => tx.report.put(report) }) },
+  mutations: { put: mutation({ args: unchecked<Report>(), apply: (tx, report) => tx.report.put(report, { overwrite: true }) }) },
 });
 
 async function start() {

@@ -19,11 +19,11 @@ const app = defineApp({
   mutations: {
     ...workspaces.mutations,
     type: textMutation<typeof tables>()({ table: 'body', allow: () => true }),
-    write: mutation({ args: unchecked<Note>(), apply: (tx, note) => tx.note.put(note) }),
+    write: mutation({ args: unchecked<Note>(), apply: (tx, note) => tx.note.put(note, { overwrite: true }) }),
     move: mutation({
       args: unchecked<{ id: string; to: string }>(), spaces: ({ to }) => [to],
       apply: (tx, { id, to }) => {
-        tx.in(to).note.put(tx.note.get(id) ?? { id });
+        tx.in(to).note.put(tx.note.get(id) ?? { id }, { overwrite: true });
         tx.note.delete(id);
       },
     }),

@@ -15,7 +15,7 @@ const app = defineApp({
   name: 'board', version: 1, files: {},
   tables: { card: table<Card>()({ key: 'id' }) },
   mutations: {
-    put: mutation({ args: unchecked<Card>(), apply: (tx, card) => tx.card.put(card) }),
+    put: mutation({ args: unchecked<Card>(), apply: (tx, card) => tx.card.put(card, { overwrite: true }) }),
     move: mutation({
       args: unchecked<{ from: string; to: string; stays?: boolean }>(),
       spaces: ({ from, to }) => [from, to],
@@ -23,7 +23,7 @@ const app = defineApp({
         const card = tx.in(from).card.get('card');
         if (card === undefined || tx.in(to).card.has('card')) return reject('impossible');
         if (stays !== true) tx.in(from).card.delete('card');
-        return tx.in(to).card.put(card);
+        return tx.in(to).card.put(card, { overwrite: true });
       },
     }),
   },

@@ -16,7 +16,7 @@ interface Note {
 const app = defineApp({
   name: 'notes', version: 1, files: {},
   tables: { note: table<Note>()({ key: 'id' }) },
-  mutations: { put: mutation({ args: unchecked<Note>(), apply: (tx, note) => tx.note.put(note) }) },
+  mutations: { put: mutation({ args: unchecked<Note>(), apply: (tx, note) => tx.note.put(note, { overwrite: true }) }) },
 });
 
 test('the first upload of a cluster is stored while one of three nodes has not come back', async () => {

@@ -19,12 +19,12 @@ const app = defineApp({
   mutations: {
     archive: mutation({
       args: unchecked<Page>(), spaces: () => ['archive'],
-      apply: (tx, page) => tx.in('archive').page.put(page),
+      apply: (tx, page) => tx.in('archive').page.put(page, { overwrite: true }),
     }),
     /** Its arguments name no file. */
     copy: mutation({
       args: unchecked<string>(), spaces: () => ['archive'],
-      apply: (tx, id) => tx.in('archive').page.put({ id, photos: new Map([[`oxfile:${id}`, new Set()]]) }),
+      apply: (tx, id) => tx.in('archive').page.put({ id, photos: new Map([[`oxfile:${id}`, new Set()]]) }, { overwrite: true }),
     }),
   },
 });

@@ -17,7 +17,7 @@ const app = defineApp({
   version: 1,
   tables: { shelf: table({ schema: Shelf, key: 'id' }) },
   mutations: {
-    fill: mutation({ args: z.int(), apply: (tx, count) => tx.shelf.put({ id: 'nails', count }) }),
+    fill: mutation({ args: z.int(), apply: (tx, count) => tx.shelf.put({ id: 'nails', count }, { overwrite: true }) }),
     take: mutation({
       args: z.int(),
       ifNeededIsRefused: 'reject',

@@ -11,7 +11,7 @@ export const newApp = () => defineApp({
     add: mutation({
       args: z.string(),
       check: (tx, id) => !tx.todo.has(id),
-      apply: (tx, id) => tx.todo.put({ id, by: tx.user }),
+      apply: (tx, id) => tx.todo.put({ id, by: tx.user }, { overwrite: true }),
       inverse: (id) => ({ name: 'remove', args: id }),
     }),
     remove: mutation({ args: z.string(), apply: (tx, id) => tx.todo.delete(id), inverse: (id) => ({ name: 'add', args: id }) }),

@@ -21,8 +21,8 @@ const app = defineApp({
         if (room === '') return;
         const earlier = tx.booking.get(room);
         const booking = { room, by: earlier === undefined ? tx.user : `${earlier.by}, ${tx.user}` };
-        tx.booking.put(booking);
-        if (room === 'hall') tx.in('house').booking.put(booking);
+        tx.booking.put(booking, { overwrite: true });
+        if (room === 'hall') tx.in('house').booking.put(booking, { overwrite: true });
       },
     }),
   },

@@ -22,7 +22,7 @@ export const app = defineApp({
     book: mutation({
       args: unchecked<{ room: string }>(),
       check: (tx, { room }) => !tx.booking.has(room) || reject('taken'),
-      apply: (tx, { room }) => tx.booking.put({ room, by: tx.user }),
+      apply: (tx, { room }) => tx.booking.put({ room, by: tx.user }, { overwrite: true }),
     }),
   },
 });

@@ -33,8 +33,8 @@ export const appOf = (version: number, step?: (order: Order) => Order) => define
     order: mutation({
       args: unchecked<Order>(),
       apply: (tx, order) => {
-        tx.item.put({ id: JSON.stringify([order.id, 1]), text: `${order.amount} times` });
-        tx.order.put(order);
+        tx.item.put({ id: JSON.stringify([order.id, 1]), text: `${order.amount} times` }, { overwrite: true });
+        tx.order.put(order, { overwrite: true });
       },
     }),
     cancel: mutation({
@@ -48,7 +48,7 @@ export const appOf = (version: number, step?: (order: Order) => Order) => define
     edit: mutation({
       args: unchecked<{ put?: readonly Order[]; remove?: readonly string[] }>(),
       apply: (tx, { put = [], remove = [] }) => {
-        for (const order of put) tx.order.put(order);
+        for (const order of put) tx.order.put(order, { overwrite: true });
         for (const id of remove) tx.order.delete(id);
       },
     }),
@@ -56,12 +56,12 @@ export const appOf = (version: number, step?: (order: Order) => Order) => define
       args: z.string(), spaces: () => ['jobs/mail'],
       apply: (tx, id) => {
         tx.order.delete(id);
-        tx.in('jobs/mail').item.put({ id, text: 'cancelled' });
+        tx.in('jobs/mail').item.put({ id, text: 'cancelled' }, { overwrite: true });
       },
     }),
     editItem: mutation({
       args: unchecked<{ id: string; text: string | null }>(),
-      apply: (tx, { id, text }) => (text === null ? tx.item.delete(id) : tx.item.put({ id, text })),
+      apply: (tx, { id, text }) => (text === null ? tx.item.delete(id) : tx.item.put({ id, text }, { overwrite: true })),
     }),
     cheat: mutation({
       args: z.enum(['put', 'update', 'delete']),

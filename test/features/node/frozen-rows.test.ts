@@ -44,7 +44,7 @@ describe.each([['production', false], ['development', true]])('in %s', (_, dev) 
       tables: { order: table<Order>()({ key: 'id' }) },
       access: { from: (space) => space, right: (tx) => spoil(tx.order.get('access')) && 'rw' },
       mutations: {
-        add: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.order.put(order(id)) }),
+        add: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.order.put(order(id), { overwrite: true }) }),
         note: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.order.update(id, { note: 'seen' }) }),
         checked: mutation({
           check: (tx) => spoil(tx.order.get('check')),

@@ -11,13 +11,13 @@ const app = defineApp({
   name: 'people', version: 1,
   tables: { person: table<{ id: string; name: string; colour?: string }>()({ key: 'id' }) },
   mutations: {
-    save: mutation({ args: z.object({ user: User }), apply: (tx, { user }) => tx.person.put(user) }),
+    save: mutation({ args: z.object({ user: User }), apply: (tx, { user }) => tx.person.put(user, { overwrite: true }) }),
     rename: mutation({
       args: z.object({ login: z.string() }).transform(({ login }) => ({ id: login, name: login })),
-      apply: (tx, user) => tx.person.put(user),
+      apply: (tx, user) => tx.person.put(user, { overwrite: true }),
     }),
     draw: mutation({ args: z.discriminatedUnion('kind', [Circle, Dot]).array(), apply: () => undefined }),
-    saveAsNewer: mutation({ args: unchecked<{ id: string; name: string; colour: string }>(), apply: (tx, user) => tx.person.put(user) }),
+    saveAsNewer: mutation({ args: unchecked<{ id: string; name: string; colour: string }>(), apply: (tx, user) => tx.person.put(user, { overwrite: true }) }),
   },
 });
 

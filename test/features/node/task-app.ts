@@ -15,7 +15,7 @@ export const app = defineApp({
   mutations: {
     add: mutation({
       args: unchecked<Task>(),
-      apply: (tx, task) => (tx.task.has(task.id) ? reject('taken') : tx.task.put(task)),
+      apply: (tx, task) => (tx.task.has(task.id) ? reject('taken') : tx.task.put(task, { overwrite: true })),
     }),
   },
 });

@@ -10,11 +10,11 @@ const shop = defineApp({
   tables: { order: table<{ id: string }>()({ key: 'id' }), payment: table<{ id: string }>()({ key: 'id' }) },
   mutations: {
     order: mutation({
-      args: unchecked<string>(), check: (tx, id) => !tx.order.has(id), apply: (tx, id) => tx.order.put({ id }),
+      args: unchecked<string>(), check: (tx, id) => !tx.order.has(id), apply: (tx, id) => tx.order.put({ id }, { overwrite: true }),
     }),
     pay: mutation({
       args: unchecked<string>(), spaces: () => ['other'], ifNeededIsRefused: 'reject',
-      check: (tx, id) => tx.in('other').order.has(id), apply: (tx, id) => tx.payment.put({ id }),
+      check: (tx, id) => tx.in('other').order.has(id), apply: (tx, id) => tx.payment.put({ id }, { overwrite: true }),
     }),
   },
 });

@@ -20,7 +20,7 @@ type Reading = { readonly id: string; readonly value: number };
 
 const appOf = ({ defineApp, mutation, table, unchecked }: typeof today) => defineApp({
   name: 'field', version: 1, tables: { reading: table<Reading>()({ key: 'id' }) },
-  mutations: { set: mutation({ args: unchecked<Reading>(), apply: (tx, row) => tx.reading.put(row) }) },
+  mutations: { set: mutation({ args: unchecked<Reading>(), apply: (tx, row) => tx.reading.put(row, { overwrite: true }) }) },
 });
 
 async function office() {

@@ -20,7 +20,7 @@ const app = defineApp({
   name: 'sums', version: 1,
   tables: { cell: table<{ id: string; value: number }>()({ key: 'id' }) },
   mutations: {
-    set: mutation({ args: unchecked<{ id: string; value: number }>(), apply: (tx, cell) => tx.cell.put(cell) }),
+    set: mutation({ args: unchecked<{ id: string; value: number }>(), apply: (tx, cell) => tx.cell.put(cell, { overwrite: true }) }),
     add: mutation({
       args: unchecked<number>(),
       apply: (tx, by) => tx.cell.put({ id: 'sum', value: (tx.cell.get('sum')?.value ?? 0) + by }),

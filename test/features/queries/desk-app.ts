@@ -30,9 +30,9 @@ export const app = defineApp({
   mutations: {
     person: mutation({
       args: unchecked<{ readonly id: string; readonly right?: 'r' | 'w' | 'rw' }>(),
-      apply: (tx, { id, right }) => (right ? tx.person.put({ id, right }) : tx.person.delete(id)),
+      apply: (tx, { id, right }) => (right ? tx.person.put({ id, right }, { overwrite: true }) : tx.person.delete(id)),
     }),
-    put: mutation({ args: unchecked<Ticket>(), apply: (tx, ticket) => tx.ticket.put(ticket) }),
+    put: mutation({ args: unchecked<Ticket>(), apply: (tx, ticket) => tx.ticket.put(ticket, { overwrite: true }) }),
     remove: mutation({ args: z.string(), apply: (tx, id) => tx.ticket.delete(id) }),
   },
   access: { from: () => '{desk}', right: (tx, user) => tx.person.get(user)?.right },

@@ -18,13 +18,13 @@ const best = (tx: ReadTx<typeof tables>, text: string, limit = 3) =>
 const app = defineApp({
   name: 'wiki', version: 1, tables,
   mutations: {
-    put: mutation({ args: unchecked<Page[]>(), apply: (tx, pages) => pages.forEach((page) => tx.page.put(page)) }),
+    put: mutation({ args: unchecked<Page[]>(), apply: (tx, pages) => pages.forEach((page) => tx.page.put(page, { overwrite: true })) }),
     remove: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.page.delete(id) }),
     /** Its outcome depends on a search, so it often changes when the update is rebased. */
     putIfEven: mutation({
       args: unchecked<Page>(),
       check: (tx, { title }) => tx.page.index('byWord').search(title).count() % 2 === 0 || reject('odd'),
-      apply: (tx, page) => tx.page.put(page),
+      apply: (tx, page) => tx.page.put(page, { overwrite: true }),
     }),
   },
   queries: {

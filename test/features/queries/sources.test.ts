@@ -9,8 +9,8 @@ const appThat = (notesRun = (): unknown => undefined) => defineApp({
   name: 'wiki', version: 1,
   tables: { page: table<{ readonly id: string }>()({ key: 'id' }) },
   mutations: {
-    put: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.page.put({ id }) }),
-    list: mutation({ args: unchecked<string>(), spaces: () => ['search'], apply: (tx, id) => tx.in('search').page.put({ id }) }),
+    put: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.page.put({ id }, { overwrite: true }) }),
+    list: mutation({ args: unchecked<string>(), spaces: () => ['search'], apply: (tx, id) => tx.in('search').page.put({ id }, { overwrite: true }) }),
   },
   queries: {
     ids: query({

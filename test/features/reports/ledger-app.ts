@@ -7,7 +7,7 @@ export const app = defineApp({
   version: 1,
   tables: { purse: table<{ readonly id: string; readonly euros: number }>()({ key: 'id' }) },
   mutations: {
-    open: mutation({ args: unchecked<number>(), apply: (tx, euros) => tx.purse.put({ id: 'money', euros }) }),
+    open: mutation({ args: unchecked<number>(), apply: (tx, euros) => tx.purse.put({ id: 'money', euros }, { overwrite: true }) }),
     give: mutation({
       args: unchecked<{ readonly to: string; readonly euros: number }>(),
       spaces: ({ to }) => [to],

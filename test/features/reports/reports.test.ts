@@ -36,9 +36,9 @@ const app = defineApp({
   mutations: {
     book: mutation({
       args: unchecked<readonly Booking[]>(),
-      apply: (tx, rows) => rows.forEach((row) => tx.booking.put(row)),
+      apply: (tx, rows) => rows.forEach((row) => tx.booking.put(row, { overwrite: true })),
     }),
-    join: mutation({ args: z.string(), apply: (tx, id) => tx.member.put({ id }) }),
+    join: mutation({ args: z.string(), apply: (tx, id) => tx.member.put({ id }, { overwrite: true }) }),
     leave: mutation({ args: z.string(), apply: (tx, id) => tx.member.delete(id) }),
   },
   access: {
@@ -347,7 +347,7 @@ describe('a report on another server', () => {
   const shop = (version: number, migrate: Record<number, typeof inCents> = {}) => defineApp({
     name: 'shop', version,
     tables: { price: table<Priced>()({ key: 'id', migrate }) },
-    mutations: { put: mutation({ args: unchecked<Priced>(), apply: (tx, row) => tx.price.put(row) }) },
+    mutations: { put: mutation({ args: unchecked<Priced>(), apply: (tx, row) => tx.price.put(row, { overwrite: true }) }) },
     reports: {
       cents: report({
         map: (tx, _args, emit) => tx.price.all().forEach(({ id, cents = -1 }) => emit(id, cents)), reduce: sum,

@@ -193,7 +193,7 @@ describe('on a real link', () => {
     mutations: {
       put: mutation({
         args: unchecked<{ id: string }>(),
-        apply: (tx, note) => tx.note.put(note),
+        apply: (tx, note) => tx.note.put(note, { overwrite: true }),
         server: { check: (_tx, { id }) => id !== 'refused' || reject('no', 'only for the author') },
       }),
     },

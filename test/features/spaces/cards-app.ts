@@ -36,31 +36,31 @@ export const app = defineApp({
   },
   mutations: {
     ...coordination.mutations,
-    put: mutation({ description: 'Puts a card.', args: anyObject<Card>(), apply: (tx, card) => tx.card.put(card) }),
+    put: mutation({ description: 'Puts a card.', args: anyObject<Card>(), apply: (tx, card) => tx.card.put(card, { overwrite: true }) }),
     remove: mutation({ args: unchecked<{ id: string }>(), apply: (tx, { id }) => void tx.card.delete(id) }),
     rename: mutation({
       args: unchecked<Card>(),
       check: (tx, { id }) => tx.card.has(id) || reject('no-card'),
-      apply: (tx, card) => tx.card.put(card),
+      apply: (tx, card) => tx.card.put(card, { overwrite: true }),
     }),
     send: mutation({
       args: unchecked<Card & { to: string }>(),
       spaces: ({ to }) => [to],
-      apply: (tx, { to, id, title }) => tx.in(to).card.put({ id, title }),
+      apply: (tx, { to, id, title }) => tx.in(to).card.put({ id, title }, { overwrite: true }),
     }),
     move: mutation({
       args: unchecked<{ id: string; to: string }>(),
       spaces: ({ to }) => [to],
       check: (tx, { id }) => tx.card.has(id) || reject('no-card'),
       apply: (tx, { id, to }) => {
-        tx.in(to).card.put({ id, title: tx.card.get(id)?.title ?? '' });
+        tx.in(to).card.put({ id, title: tx.card.get(id)?.title ?? '' }, { overwrite: true });
         tx.card.delete(id);
       },
     }),
     comment: mutation({
       args: unchecked<{ id: string }>(),
       ifNeededIsRefused: 'reject',
-      apply: (tx, { id }) => tx.comment.put({ id, title: tx.card.get(id)?.title ?? '' }),
+      apply: (tx, { id }) => tx.comment.put({ id, title: tx.card.get(id)?.title ?? '' }, { overwrite: true }),
     }),
     give: mutation({
       description: 'Gives money to another space.',
@@ -84,17 +84,17 @@ export const app = defineApp({
       args: unchecked<{ id: string; copies: readonly string[] }>(),
       spaces: ({ copies }) => copies,
       apply: (tx, { id, copies }, { space }) => {
-        for (const name of [space, ...copies]) tx.in(name).card.put({ id, title: `${tx.now}` });
+        for (const name of [space, ...copies]) tx.in(name).card.put({ id, title: `${tx.now}` }, { overwrite: true });
       },
     }),
     /** Adds a card. On the server it also does what its title names (cards-server.ts). */
-    misbehave: mutation({ args: unchecked<Card>(), apply: (tx, card) => tx.card.put(card) }),
+    misbehave: mutation({ args: unchecked<Card>(), apply: (tx, card) => tx.card.put(card, { overwrite: true }) }),
     /** Adds a card, and a job with its title. */
     order: mutation({
       args: unchecked<Card & { queue: string }>(),
       spaces: ({ queue }) => [queue],
       check: (tx, { id }) => !tx.card.has(id),
-      apply: (tx, { id, title }) => tx.card.put({ id, title }),
+      apply: (tx, { id, title }) => tx.card.put({ id, title }, { overwrite: true }),
       server: { after: (tx, { queue, title }) => enqueue(tx.in(queue), 'deliver', title) },
     }),
     /** Comments on a card of another space. */
@@ -102,7 +102,7 @@ export const app = defineApp({
       args: unchecked<{ id: string; from: string }>(),
       spaces: ({ from }) => [from],
       ifNeededIsRefused: 'review',
-      apply: (tx, { id, from }) => tx.comment.put({ id, title: tx.in(from).card.get(id)?.title ?? '' }),
+      apply: (tx, { id, from }) => tx.comment.put({ id, title: tx.in(from).card.get(id)?.title ?? '' }, { overwrite: true }),
     }),
   },
   queries: {

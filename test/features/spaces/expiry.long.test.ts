@@ -16,7 +16,7 @@ const app = defineApp({
   name: 'expiry', version: 1,
   tables: { item: table<Item>()({ key: 'id' }) },
   mutations: {
-    put: mutation({ args: unchecked<Item>(), apply: (tx, { id, v }) => tx.item.put({ id, v }) }),
+    put: mutation({ args: unchecked<Item>(), apply: (tx, { id, v }) => tx.item.put({ id, v }, { overwrite: true }) }),
     append: mutation({
       args: unchecked<string>(),
       apply: (tx, more) => tx.item.put({ id: 'log', v: (tx.item.get('log')?.v ?? '') + more }),
@@ -24,7 +24,7 @@ const app = defineApp({
     claim: mutation({
       args: unchecked<string>(),
       check: (tx, id) => !tx.item.has(id),
-      apply: (tx, id) => tx.item.put({ id, v: '' }),
+      apply: (tx, id) => tx.item.put({ id, v: '' }, { overwrite: true }),
       merge: () => reject('taken'),
     }),
   },

@@ -9,7 +9,7 @@ const app = defineApp({
   name: 'layouts', version: 1,
   tables: { layout: table<Layout>()({ key: 'id' }) },
   mutations: {
-    put: mutation({ args: unchecked<Layout>(), apply: (tx, layout) => tx.layout.put(layout) }),
+    put: mutation({ args: unchecked<Layout>(), apply: (tx, layout) => tx.layout.put(layout, { overwrite: true }) }),
     hide: mutation({
       args: unchecked<string>(),
       apply: (tx, name) => tx.layout.update('list', { widths: { ...tx.layout.get('list')?.widths, [name]: 0 } }),

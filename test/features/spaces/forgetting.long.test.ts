@@ -20,9 +20,9 @@ const app = defineApp({
     sell: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.sale.put({ id, count: (tx.sale.get(id)?.count ?? 0) + 1 }) }),
     openTabs: mutation({
       args: z.number(), description: 'Opens empty tabs.',
-      apply: (tx, count) => Array.from({ length: count }, () => tx.id()).forEach((id) => tx.sale.put({ id, count: 0 })),
+      apply: (tx, count) => Array.from({ length: count }, () => tx.id()).forEach((id) => tx.sale.put({ id, count: 0 }, { overwrite: true })),
     }),
-    noise: mutation({ args: unchecked<number>(), apply: (tx, n) => tx.noise.put({ id: 'x', text: `${n}`.repeat(900_000) }) }),
+    noise: mutation({ args: unchecked<number>(), apply: (tx, n) => tx.noise.put({ id: 'x', text: `${n}`.repeat(900_000) }, { overwrite: true }) }),
   },
 });
 

@@ -26,11 +26,11 @@ export const hotelApp = ({ defineApp, mutation, table, unchecked }: Sdk) => defi
       spaces: ({ desk }) => (desk ? [desk] : []),
       check: (tx, { room }) => !tx.booking.has(room),
       apply: (tx, { room, guest, desk }) => {
-        tx.booking.put({ room, guest });
-        if (desk) tx.in(desk).note.put({ id: guest, text: room });
+        tx.booking.put({ room, guest }, { overwrite: true });
+        if (desk) tx.in(desk).note.put({ id: guest, text: room }, { overwrite: true });
       },
       alternatives: (args) => (args.orElse ?? []).map((room) => ({ ...args, room })),
-      merge: (tx, { room, guest }) => tx.waiting.put({ room, guest }),
+      merge: (tx, { room, guest }) => tx.waiting.put({ room, guest }, { overwrite: true }),
       inverse: (args, { outcome }) => ({ name: outcome === 'merged' ? 'unwait' : 'cancel', args }),
     }),
     cancel: mutation({

@@ -8,7 +8,7 @@ const tables = { cell: table<{ id: number; value: number }>()({ key: 'id' }) };
 const fill = mutation<typeof tables>()({
   args: unchecked<{ from: number; count: number; value: number }>(),
   apply(tx, { from, count, value }) {
-    for (let id = from; id < from + count; id++) tx.cell.put({ id, value });
+    for (let id = from; id < from + count; id++) tx.cell.put({ id, value }, { overwrite: true });
   },
 });
 const app = defineApp({ name: 'sheet', version: 1, tables, mutations: { fill } });

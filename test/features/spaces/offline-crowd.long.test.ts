@@ -32,7 +32,7 @@ const app = defineApp({
       spaces: ({ spaces }) => spaces,
       apply: (tx, { spaces, users }) => {
         for (const space of spaces) {
-          for (const user of users) tx.in(space).member.put({ user, name: user, role: 'admin' });
+          for (const user of users) tx.in(space).member.put({ user, name: user, role: 'admin' }, { overwrite: true });
         }
       },
     }),

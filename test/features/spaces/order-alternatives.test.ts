@@ -11,7 +11,7 @@ const app = defineApp({
       args: unchecked<{ room: string; hour: number; orElse?: string }>(),
       spaces: ({ room }) => [room],
       check: (tx, { room, hour }) => !tx.in(room).booking.has(hour),
-      apply: (tx, { room, hour }) => tx.in(room).booking.put({ hour }),
+      apply: (tx, { room, hour }) => tx.in(room).booking.put({ hour }, { overwrite: true }),
       alternatives: ({ orElse, hour }) => (orElse === undefined ? [] : [{ room: orElse, hour }]),
     }),
   },

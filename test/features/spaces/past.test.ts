@@ -58,7 +58,7 @@ describe('the past of an app that has migrated its rows', () => {
     name: 'shop', version,
     tables: { price: table<Priced>()({ key: 'id', migrate: price }), fee: table<Priced>()({ key: 'id', migrate: fee }) },
     mutations: {
-      put: mutation({ args: unchecked<Priced>(), apply: (tx, row) => void [tx.price.put(row), tx.fee.put(row)] }),
+      put: mutation({ args: unchecked<Priced>(), apply: (tx, row) => void [tx.price.put(row, { overwrite: true }), tx.fee.put(row, { overwrite: true })] }),
     },
   });
 

@@ -24,7 +24,7 @@ function release(version: number, { fields = {}, migrate = {}, minVersion, save 
     name: 'jobs', version, minVersion, tables: { job: table({ schema: hasSchema ? schema : unchecked<AnyJob>(), key: 'id', indexes: { byTitle: ['title'] }, migrate: Object(migrate) }) },
     queries: { first: query({ run: (tx) => tx.job.get('a') }) },
     mutations: {
-      save: mutation({ ...save, args: z.array(schema), apply: (tx, jobs) => jobs.forEach((job) => tx.job.put(job)) }),
+      save: mutation({ ...save, args: z.array(schema), apply: (tx, jobs) => jobs.forEach((job) => tx.job.put(job, { overwrite: true })) }),
       patch: mutation({ args: Job.loose(), apply: (tx, patch) => tx.job.update(patch.id, patch) }),
       remove: mutation({
         args: z.string(), apply: (tx, id) => tx.job.delete(id),
@@ -35,12 +35,12 @@ function release(version: number, { fields = {}, migrate = {}, minVersion, save 
         apply: (tx, [space, id]) => tx.in(space).job.delete(id),
         inverse: ([space, id], { before }) => ({ name: 'saveIn', args: [space, before.in(space).job.get(id)] }),
       }),
-      saveIn: mutation({ args: z.tuple([z.string(), schema]), spaces: ([space]) => [space], apply: (tx, [space, job]) => tx.in(space).job.put(job) }),
-      putLikeA: mutation({ args: Job.loose(), apply: (tx, changes) => tx.job.put({ ...tx.job.get('a'), ...changes }) }),
-      copyTo: mutation({ args: z.string(), spaces: (space) => [space], apply: (tx, space) => tx.job.all().forEach((job) => tx.in(space).job.put(job)) }),
+      saveIn: mutation({ args: z.tuple([z.string(), schema]), spaces: ([space]) => [space], apply: (tx, [space, job]) => tx.in(space).job.put(job, { overwrite: true }) }),
+      putLikeA: mutation({ args: Job.loose(), apply: (tx, changes) => tx.job.put({ ...tx.job.get('a'), ...changes }, { overwrite: true }) }),
+      copyTo: mutation({ args: z.string(), spaces: (space) => [space], apply: (tx, space) => tx.job.all().forEach((job) => tx.in(space).job.put(job, { overwrite: true })) }),
       countTitled: mutation({
         args: z.string(),
-        apply: (tx, title) => tx.job.put({ id: 'count', title: String(tx.job.index('byTitle').get(title).count()), tags: [] }),
+        apply: (tx, title) => tx.job.put({ id: 'count', title: String(tx.job.index('byTitle').get(title).count()), tags: [] }, { overwrite: true }),
       }),
       tryToRead: mutation({
         args: z.string(),

@@ -26,7 +26,7 @@ export const roomsApp = (hasConstraints = true) => defineApp({
     book: mutation({
       description: 'Books a room.',
       args: Booking.extend({ orElse: z.array(z.string()).default([]) }),
-      apply: (tx, { orElse: _, ...booking }) => tx.booking.put(booking),
+      apply: (tx, { orElse: _, ...booking }) => tx.booking.put(booking, { overwrite: true }),
       alternatives: (args) => args.orElse.map((room) => ({ ...args, room })),
     }),
     move: mutation({

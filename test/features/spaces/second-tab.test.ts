@@ -12,8 +12,8 @@ const tables = { note: table<{ id: number }>()({ key: 'id' }), banned: table<{ i
 const app = defineApp({
   name: 'notes', version: 1, tables,
   mutations: {
-    add: mutation<typeof tables>()({ args: unchecked<number>(), apply: (tx, id) => tx.note.put({ id }) }),
-    ban: mutation<typeof tables>()({ args: unchecked<string>(), apply: (tx, id) => tx.banned.put({ id }) }),
+    add: mutation<typeof tables>()({ args: unchecked<number>(), apply: (tx, id) => tx.note.put({ id }, { overwrite: true }) }),
+    ban: mutation<typeof tables>()({ args: unchecked<string>(), apply: (tx, id) => tx.banned.put({ id }, { overwrite: true }) }),
   },
   access: { from: (space) => space, right: (tx, user) => (tx.banned.has(user ?? '') ? undefined : 'rw') },
 });

@@ -254,7 +254,7 @@ describe('an update over several spaces', () => {
         store: mutation({
           args: unchecked<string>(),
           spaces: () => ['attic'],
-          apply: (tx, id) => tx.in('attic').item.put({ id }),
+          apply: (tx, id) => tx.in('attic').item.put({ id }, { overwrite: true }),
           inverse: (_, { before }) => ({ name: 'store', args: before.in('attic').item.get('lamp')?.id ?? 'none' }),
         }),
       },

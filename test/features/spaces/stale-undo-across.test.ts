@@ -13,15 +13,15 @@ const app = defineApp({
   name: 'cards', version: 1,
   tables: { card: table<Card>()({ key: 'id' }) },
   mutations: {
-    put: mutation({ args: unchecked<Card>(), apply: (tx, card) => tx.card.put(card) }),
+    put: mutation({ args: unchecked<Card>(), apply: (tx, card) => tx.card.put(card, { overwrite: true }) }),
     remove: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.card.delete(id) }),
     /** Gives the card a text here and in the space `board`. */
     label: mutation({
       args: unchecked<{ here: string; there: string }>(),
       spaces: () => ['board'],
       apply: (tx, { here, there }) => {
-        tx.card.put({ id: 'a', text: here });
-        tx.in('board').card.put({ id: 'a', text: there });
+        tx.card.put({ id: 'a', text: here }, { overwrite: true });
+        tx.in('board').card.put({ id: 'a', text: there }, { overwrite: true });
       },
       inverse: (_, { before }) => ({
         name: 'label', args: { here: before.card.get('a')?.text ?? '', there: before.in('board').card.get('a')?.text ?? '' },
@@ -32,12 +32,12 @@ const app = defineApp({
       args: unchecked<string>(),
       spaces: () => ['board'],
       apply: (tx, text) => {
-        tx.card.put({ id: 'a', text });
-        if (tx.in('board').card.has('copy')) tx.in('board').card.put({ id: 'copy', text });
+        tx.card.put({ id: 'a', text }, { overwrite: true });
+        if (tx.in('board').card.has('copy')) tx.in('board').card.put({ id: 'copy', text }, { overwrite: true });
       },
       inverse: (_, { before }) => ({ name: 'sign', args: before.in('board').card.has('a') ? before.card.get('a')?.text ?? '' : '' }),
     }),
-    noise: mutation({ args: unchecked<number>(), apply: (tx, n) => tx.card.put({ id: 'x', text: `${n}`.repeat(900_000) }) }),
+    noise: mutation({ args: unchecked<number>(), apply: (tx, n) => tx.card.put({ id: 'x', text: `${n}`.repeat(900_000) }, { overwrite: true }) }),
   },
 });
 

@@ -25,7 +25,7 @@ const app = defineApp({
     add: mutation({
       args: unchecked<Customer[]>(),
       check: (tx, rows) => (tx.other.has('lock') ? reject('locked') : rows.every(({ id }) => !tx.customer.has(id))),
-      apply: (tx, rows) => rows.forEach((row) => tx.customer.put(row)),
+      apply: (tx, rows) => rows.forEach((row) => tx.customer.put(row, { overwrite: true })),
       inverse: ([first]) => ({ name: 'remove', args: first?.id ?? '' }),
     }),
     /** Removes the customers whose IDs begin with the argument. */
@@ -50,12 +50,12 @@ const app = defineApp({
     /** Its inverse depends on a row that it does not write, like that of a move in a list. */
     mark: mutation({
       args: unchecked<{ isOn: boolean; near?: string | undefined }>(),
-      apply: (tx, { isOn }) => (isOn ? tx.other.put({ id: 'mark', text: '' }) : tx.other.delete('mark')),
+      apply: (tx, { isOn }) => (isOn ? tx.other.put({ id: 'mark', text: '' }, { overwrite: true }) : tx.other.delete('mark')),
       inverse: ({ isOn }, { before }) => ({ name: 'mark', args: { isOn: !isOn, near: before.customer.get('a')?.name } }),
     }),
-    set: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.other.put({ id, text: '' }) }),
+    set: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.other.put({ id, text: '' }, { overwrite: true }) }),
     unset: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.other.delete(id) }),
-    noise: mutation({ args: unchecked<number>(), apply: (tx, n) => tx.other.put({ id: 'x', text: `${n}`.repeat(900_000) }) }),
+    noise: mutation({ args: unchecked<number>(), apply: (tx, n) => tx.other.put({ id: 'x', text: `${n}`.repeat(900_000) }, { overwrite: true }) }),
   },
 });
 

@@ -8,7 +8,7 @@ const app = defineApp({
   version: 1,
   tables: { note: table<{ id: string }>()({ key: 'id' }) },
   mutations: {
-    send: mutation({ spaces: () => ['outbox'], apply: (tx) => tx.in('outbox').note.put({ id: 'a' }) }),
+    send: mutation({ spaces: () => ['outbox'], apply: (tx) => tx.in('outbox').note.put({ id: 'a' }, { overwrite: true }) }),
   },
 });
 

@@ -16,7 +16,7 @@ interface Issue {
 
 const app = defineApp({
   name: 'tracker', version: 1, files: {}, tables: { issue: table<Issue>()({ key: 'id' }) },
-  mutations: { put: mutation({ args: unchecked<Issue[]>(), apply: (tx, issues) => issues.forEach((issue) => tx.issue.put(issue)) }) },
+  mutations: { put: mutation({ args: unchecked<Issue[]>(), apply: (tx, issues) => issues.forEach((issue) => tx.issue.put(issue, { overwrite: true })) }) },
 });
 
 const ROWS = 20_000;

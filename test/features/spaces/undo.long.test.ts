@@ -20,7 +20,7 @@ const app = defineApp({
     /** A string deletes the cell with that id. */
     write: mutation({
       args: unchecked<(Cell | string)[]>(),
-      apply: (tx, cells) => cells.forEach((cell) => (typeof cell === 'string' ? tx.cell.delete(cell) : tx.cell.put(cell))),
+      apply: (tx, cells) => cells.forEach((cell) => (typeof cell === 'string' ? tx.cell.delete(cell) : tx.cell.put(cell, { overwrite: true }))),
       inverse: (cells, { before }) => ({
         name: 'write',
         args: cells.map((cell) => (typeof cell === 'string' ? cell : cell.id)).map((id) => before.cell.get(id) ?? id),
@@ -34,10 +34,10 @@ const app = defineApp({
     }),
     claim: mutation({
       args: unchecked<string>(), alternatives: (id) => [`${id} too`],
-      check: (tx, id) => !tx.cell.has(id), apply: (tx, id) => tx.cell.put({ id, value: 0 }),
+      check: (tx, id) => !tx.cell.has(id), apply: (tx, id) => tx.cell.put({ id, value: 0 }, { overwrite: true }),
       inverse: (id) => ({ name: 'write', args: [id] }),
     }),
-    noise: mutation({ args: unchecked<number>(), apply: (tx, n) => tx.noise.put({ id: 'x', text: `${n}`.repeat(900_000) }) }),
+    noise: mutation({ args: unchecked<number>(), apply: (tx, n) => tx.noise.put({ id: 'x', text: `${n}`.repeat(900_000) }, { overwrite: true }) }),
   },
 });
 

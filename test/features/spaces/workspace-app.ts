@@ -12,16 +12,16 @@ export default defineApp({
   tables: { ...workspaces.tables, ...coordination.tables, note: table<Note>()({ key: 'id' }) },
   mutations: {
     ...workspaces.mutations, ...coordination.mutations,
-    write: mutation({ args: unchecked<Note>(), apply: (tx, note) => tx.note.put(note) }),
+    write: mutation({ args: unchecked<Note>(), apply: (tx, note) => tx.note.put(note, { overwrite: true }) }),
     move: mutation({
       args: unchecked<{ id: string; to: string }>(), spaces: ({ to }) => [to],
       apply: (tx, { id, to }) => {
-        tx.in(to).note.put(tx.note.get(id) ?? { id });
+        tx.in(to).note.put(tx.note.get(id) ?? { id }, { overwrite: true });
         tx.note.delete(id);
       },
     }),
     send: mutation({
-      args: unchecked<{ to: string }>(), spaces: ({ to }) => [to], apply: (tx, { to }) => tx.in(to).note.put({ id: 'sent' }),
+      args: unchecked<{ to: string }>(), spaces: ({ to }) => [to], apply: (tx, { to }) => tx.in(to).note.put({ id: 'sent' }, { overwrite: true }),
     }),
   },
 });

@@ -30,9 +30,9 @@ async function founded(invitationDays = 7) {
     tables: { ...workspaces.tables, note: table<{ id: string }>()({ key: 'id' }) },
     mutations: {
       ...workspaces.mutations,
-      write: mutation({ args: unchecked<{ id: string }>(), apply: (tx, note) => tx.note.put(note) }),
+      write: mutation({ args: unchecked<{ id: string }>(), apply: (tx, note) => tx.note.put(note, { overwrite: true }) }),
       send: mutation({
-        args: unchecked<{ to: string }>(), spaces: ({ to }) => [to], apply: (tx, { to }) => tx.in(to).note.put({ id: 'sent' }),
+        args: unchecked<{ to: string }>(), spaces: ({ to }) => [to], apply: (tx, { to }) => tx.in(to).note.put({ id: 'sent' }, { overwrite: true }),
       }),
     },
   });

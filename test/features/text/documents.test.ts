@@ -316,7 +316,7 @@ it('an editor is read-only from the end of the right until its return', async ()
     tables: { body: textTable(), banned: table<{ id: string }>()({ key: 'id' }) },
     mutations: {
       write: textMutation<{ body: ReturnType<typeof textTable> }>()({ table: 'body', allow: () => true }),
-      ban: mutation({ args: unchecked<boolean>(), apply: (tx, is) => void (is ? tx.banned.put({ id: 'bob' }) : tx.banned.delete('bob')) }),
+      ban: mutation({ args: unchecked<boolean>(), apply: (tx, is) => void (is ? tx.banned.put({ id: 'bob' }, { overwrite: true }) : tx.banned.delete('bob')) }),
     },
     access: { from: (space) => space, right: (tx, user) => (tx.banned.has(user) ? undefined : 'rw') },
   });
@@ -336,7 +336,7 @@ it('`allow` reads a lock in another space', async () => {
   const app = defineApp({
     name: 'wiki', version: 1, tables,
     mutations: {
-      put: mutation({ args: unchecked<{ id: string; isLocked: boolean }>(), apply: (tx, page) => tx.page.put(page) }),
+      put: mutation({ args: unchecked<{ id: string; isLocked: boolean }>(), apply: (tx, page) => tx.page.put(page, { overwrite: true }) }),
       write: textMutation<typeof tables>()({
         table: 'body', spaces: (id, { space }) => [space.replace(id, 'tree')],
         allow: (tx, id) => tx.in('wiki/tree').page.get(id)?.isLocked === false || reject('locked'),

@@ -14,10 +14,10 @@ export const notes = defineApp({
   name: 'notes', version: 1, tables, files: {},
   presence: unchecked<{ cursor?: string }>(),
   mutations: {
-    put: mutation({ args: unchecked<Note>(), apply: (tx, note) => tx.note.put(note) }),
+    put: mutation({ args: unchecked<Note>(), apply: (tx, note) => tx.note.put(note, { overwrite: true }) }),
     remove: mutation({
       args: unchecked<string>(),
-      apply: (tx, id) => tx.note.put({ id, isSigned: deleteText(tx.body, id) }),
+      apply: (tx, id) => tx.note.put({ id, isSigned: deleteText(tx.body, id) }, { overwrite: true }),
     }),
     write: textMutation<typeof tables>()({
       table: 'body',

@@ -34,7 +34,7 @@ export const fillingApp = (step?: (note: Note) => Note) => defineApp({
     fill: mutation({
       args: z.object({ from: z.number(), count: z.number(), text: z.string() }),
       apply: (tx, { from, count, text }) => {
-        for (let at = from; at < from + count; at++) tx.note.put({ id: `n${at}`, text });
+        for (let at = from; at < from + count; at++) tx.note.put({ id: `n${at}`, text }, { overwrite: true });
       },
     }),
   },

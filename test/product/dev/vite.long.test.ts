@@ -15,8 +15,8 @@ const app = defineApp({
   version: 1,
   tables: { note: table<{ id: string; text: string }>()({ key: 'id' }) },
   mutations: {
-    add: mutation({ ...write, apply: (tx, { id }) => tx.note.put({ id, text: 'guess' }) }),
-    pin: mutation({ ...write, apply: (tx, { id }) => tx.note.put({ id, text: 'guess' }) }),
+    add: mutation({ ...write, apply: (tx, { id }) => tx.note.put({ id, text: 'guess' }, { overwrite: true }) }),
+    pin: mutation({ ...write, apply: (tx, { id }) => tx.note.put({ id, text: 'guess' }, { overwrite: true }) }),
   },
 });
 

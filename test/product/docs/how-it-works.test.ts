@@ -10,7 +10,7 @@ const app = defineApp({
   version: 1,
   tables: { job: table<Job>()({ key: 'id' }) },
   mutations: {
-    put: mutation({ args: unchecked<Job>(), apply: (tx, job) => tx.job.put(job) }),
+    put: mutation({ args: unchecked<Job>(), apply: (tx, job) => tx.job.put(job, { overwrite: true }) }),
     set: mutation({ args: unchecked<Partial<Omit<Job, 'id'>>>(), apply: (tx, fields) => tx.job.update('hall', fields) }),
     vote: mutation({ apply: (tx) => tx.job.update('hall', { votes: (tx.job.get('hall')?.votes ?? 0) + 1 }) }),
     remove: mutation({ apply: (tx) => tx.job.delete('hall') }),

@@ -16,7 +16,7 @@ const app = defineApp({
   tables: { note: table<{ readonly id: string }>()({ key: 'id' }) },
   mutations: {
     add: mutation({
-      args: unchecked<{ readonly id: string }>(), apply: (tx, note) => tx.note.put(note),
+      args: unchecked<{ readonly id: string }>(), apply: (tx, note) => tx.note.put(note, { overwrite: true }),
     }),
   },
 });

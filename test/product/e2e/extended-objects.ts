@@ -20,7 +20,7 @@ const app = defineApp({
   name: 'notes', version: 1,
   tables: { note: table<Note>()({ key: 'id' }) },
   mutations: {
-    add: mutation({ args: unchecked<Note>(), apply: (tx, note) => tx.note.put(note) }),
+    add: mutation({ args: unchecked<Note>(), apply: (tx, note) => tx.note.put(note, { overwrite: true }) }),
   },
 });
 

@@ -29,7 +29,7 @@ const app = defineApp({
     fill: mutation({
       args: unchecked<{ readonly id: string; readonly kind: Kind; readonly count: number }>(),
       apply: (tx, { id, kind, count }) =>
-        tx.series.put({ id, values: Array.from({ length: count }, (_, i) => VALUES[kind](i)) }),
+        tx.series.put({ id, values: Array.from({ length: count }, (_, i) => VALUES[kind](i)) }, { overwrite: true }),
     }),
     name: mutation({
       args: unchecked<{ readonly rows: number }>(),

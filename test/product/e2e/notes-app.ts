@@ -18,7 +18,7 @@ export const notes = defineApp({
     write: declared({
       args: unchecked<Note>(),
       apply: (tx, a) => {
-        tx.note.put(a);
+        tx.note.put(a, { overwrite: true });
         tx.count.put({ id: a.id, value: (tx.count.get(a.id)?.value ?? 0) + 1 });
       },
     }),

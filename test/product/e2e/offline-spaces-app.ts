@@ -15,7 +15,7 @@ export const wikiApp = defineApp({
       args: unchecked<{ id: string; pages: readonly string[] }>(),
       spaces: ({ pages }) => pages,
       apply: (tx, { id, pages }) => {
-        for (const page of pages) tx.in(page).block.put({ id, text: textOf(id, page) });
+        for (const page of pages) tx.in(page).block.put({ id, text: textOf(id, page) }, { overwrite: true });
       },
     }),
   },

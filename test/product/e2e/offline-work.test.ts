@@ -22,7 +22,7 @@ const app = defineApp({
     save: mutation({
       args: unchecked<Note>(),
       check: (_tx, { id }) => !id.endsWith('0'),
-      apply: (tx, note) => tx.note.put(note),
+      apply: (tx, note) => tx.note.put(note, { overwrite: true }),
     }),
     edit: mutation({
       args: unchecked<{ readonly id: string; readonly edits: number }>(),

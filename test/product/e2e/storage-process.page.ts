@@ -9,7 +9,7 @@ import { files } from '@oxbow/sdk/files';
 const app = defineApp({
   name: 'notes', version: 1, files: {},
   tables: { note: table<{ id: string; file: string }>()({ key: 'id' }) },
-  mutations: { add: mutation({ args: unchecked<{ id: string; file: string }>(), apply: (tx, note) => tx.note.put(note) }) },
+  mutations: { add: mutation({ args: unchecked<{ id: string; file: string }>(), apply: (tx, note) => tx.note.put(note, { overwrite: true }) }) },
 });
 const tell = (body: string): Promise<unknown> => fetch('/tell', { method: 'POST', body });
 

@@ -7,7 +7,7 @@ import { query } from '@oxbow/sdk/queries';
 
 export const app = defineApp({
   name: 'notes', version: 1, files: {}, tables: { note: table<{ id: string }>()({ key: 'id' }) },
-  mutations: { note: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.note.put({ id }) }) },
+  mutations: { note: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.note.put({ id }, { overwrite: true }) }) },
   queries: { count: query({ description: 'Counts the notes.', run: (tx) => tx.note.all().length }) },
 });
 

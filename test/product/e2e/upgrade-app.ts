@@ -54,7 +54,7 @@ const makeApp = (version: Version) => defineApp({
     add: mutation({
       args: unchecked<AddArgs>(),
       apply: (tx, task) => tx.task.put(
-        version === 1 ? { ...task, edits: 0, done: false } : { ...task, edits: 0, state: 'open', migrations: 1 },
+        version === 1 ? { ...task, edits: 0, done: false } : { ...task, edits: 0, state: 'open', migrations: 1 }, { overwrite: true },
       ),
     }),
     finish: mutation({

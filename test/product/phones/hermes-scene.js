@@ -17,7 +17,7 @@ const roomsOf = ({ defineApp, mutation, reject, table, unchecked, words }) => de
     book: mutation({
       args: unchecked(),
       check: (tx, { room }) => tx.booking.index('byRoom').get(room).none(),
-      apply: (tx, { id, room, title, at }) => tx.booking.put({ id, room, title, at }),
+      apply: (tx, { id, room, title, at }) => tx.booking.put({ id, room, title, at }, { overwrite: true }),
       alternatives: ({ orElse = [], ...booking }) => orElse.map((room) => ({ ...booking, room })),
       merge: () => reject('room-taken'),
     }),

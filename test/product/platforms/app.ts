@@ -11,8 +11,8 @@ export default defineApp({
   files: {},
   tables: { note: table<Note>()({ key: 'id' }) },
   mutations: {
-    put: mutation({ args: unchecked<Note>(), apply: (tx, note) => tx.note.put(note) }),
-    addedLater: mutation({ args: unchecked<Note>(), apply: (tx, note) => tx.note.put(note) }),
+    put: mutation({ args: unchecked<Note>(), apply: (tx, note) => tx.note.put(note, { overwrite: true }) }),
+    addedLater: mutation({ args: unchecked<Note>(), apply: (tx, note) => tx.note.put(note, { overwrite: true }) }),
     loop: mutation({
       args: unchecked<null>(),
       apply: () => {

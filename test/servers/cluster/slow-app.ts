@@ -23,7 +23,7 @@ export const appOf = (version: number) => defineApp({
   mutations: {
     fill: mutation({
       args: unchecked<number>(),
-      apply: (tx, count) => { for (let id = 0; id < count; id++) tx.item.put({ id, version }); },
+      apply: (tx, count) => { for (let id = 0; id < count; id++) tx.item.put({ id, version }, { overwrite: true }); },
     }),
     /** Blocks the server for this many milliseconds, as a synchronous request would. */
     block: mutation({
@@ -35,7 +35,7 @@ export const appOf = (version: number) => defineApp({
     plan: mutation({
       args: unchecked<{ readonly ms: number; readonly spaces: readonly string[] }>(),
       spaces: ({ spaces }) => spaces,
-      apply: (tx, { spaces }) => { for (const space of spaces) tx.in(space).item.put({ id: -1, version }); },
+      apply: (tx, { spaces }) => { for (const space of spaces) tx.in(space).item.put({ id: -1, version }, { overwrite: true }); },
       server: { after: (_tx, { ms }) => work(ms) },
     }),
   },

@@ -18,11 +18,11 @@ export const tripApp = (version = 1) => defineApp({
     }),
   },
   mutations: {
-    stay: mutation({ args: Stay, apply: (tx, stay) => tx.stay.put(stay) }),
+    stay: mutation({ args: Stay, apply: (tx, stay) => tx.stay.put(stay, { overwrite: true }) }),
     book: mutation({
       args: unchecked<{ id: string; guest: unknown }>(),
       check: (tx, { id }) => !tx.room.has(id) || reject('taken'),
-      apply: (tx, room) => tx.room.put(room),
+      apply: (tx, room) => tx.room.put(room, { overwrite: true }),
     }),
   },
 });

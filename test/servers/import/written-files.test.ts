@@ -66,7 +66,7 @@ const app = defineApp({
   },
   mutations: {
     ...workspaces.mutations,
-    put: mutation({ args: unchecked<z.input<typeof Task>>(), apply: (tx, task) => tx.task.put(task) }),
+    put: mutation({ args: unchecked<z.input<typeof Task>>(), apply: (tx, task) => tx.task.put(task, { overwrite: true }) }),
   },
 });
 

@@ -13,7 +13,7 @@ export const app = defineApp({
   presence: unchecked<{ readonly isHere: boolean }>(),
   tables: { task: table<Task>()({ key: 'id', indexes: { byRank: ['rank'] } }) },
   mutations: {
-    put: mutation({ args: unchecked<Task>(), apply: (tx, task) => tx.task.put(task) }),
+    put: mutation({ args: unchecked<Task>(), apply: (tx, task) => tx.task.put(task, { overwrite: true }) }),
     remove: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.task.delete(id) }),
   },
 });

@@ -17,7 +17,7 @@ const app = defineApp({
       apply: (tx, { id, seats }) => {
         const taken = tx.booking.all().reduce((sum, booking) => sum + booking.seats, 0);
         if (taken + seats > SEATS) throw reject('sold-out');
-        tx.booking.put({ id, seats, firstSeat: taken + 1 });
+        tx.booking.put({ id, seats, firstSeat: taken + 1 }, { overwrite: true });
       },
     }),
   },

@@ -13,12 +13,12 @@ const app = defineApp({
   name: 'shop', version: 1,
   tables: { order: table<{ id: string }>()({ key: 'id' }), payment: table<{ id: string }>()({ key: 'id' }) },
   mutations: {
-    order: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.order.put({ id }) }),
+    order: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.order.put({ id }, { overwrite: true }) }),
     pay: mutation({
       args: unchecked<string>(), ifNeededIsRefused: 'reject',
       apply: (tx, id) => {
         tx.order.has(id);
-        tx.payment.put({ id });
+        tx.payment.put({ id }, { overwrite: true });
       },
     }),
   },

@@ -14,16 +14,16 @@ export const app = defineApp({
   },
   mutations: {
     ...coordination.mutations,
-    set: mutation({ args: unchecked<{ id: string; value: number }>(), apply: (tx, cell) => tx.cell.put(cell) }),
+    set: mutation({ args: unchecked<{ id: string; value: number }>(), apply: (tx, cell) => tx.cell.put(cell, { overwrite: true }) }),
     measure: mutation({
       args: unchecked<number>(), check: (_tx, value) => value >= 0,
-      apply: (tx, value) => tx.cell.put({ id: 'valve', value }),
+      apply: (tx, value) => tx.cell.put({ id: 'valve', value }, { overwrite: true }),
     }),
     change: mutation({ args: unchecked<{ id: string; value: number }>(), apply: (tx, { id, value }) => void tx.cell.update(id, { value }) }),
     clear: mutation({ args: unchecked<null>(), apply: (tx) => tx.cell.all().forEach(({ id }) => tx.cell.delete(id)) }),
     setThere: mutation({
       args: unchecked<{ space: string; id: string; value: number }>(), spaces: ({ space }) => [space],
-      apply: (tx, { space, ...cell }) => tx.in(space).cell.put(cell),
+      apply: (tx, { space, ...cell }) => tx.in(space).cell.put(cell, { overwrite: true }),
     }),
     add: mutation({
       args: unchecked<number>(), inverse: (by) => ({ name: 'add', args: -by }),
@@ -38,7 +38,7 @@ export const app = defineApp({
       apply: (tx, id) => {
         const number = (tx.cell.get('last')?.value ?? 0) + 1;
         tx.cell.put({ id: 'last', value: number });
-        tx.invoice.put({ id, number, cents: tx.in('prices').cell.all().reduce((sum, { value }) => sum + value, 0) });
+        tx.invoice.put({ id, number, cents: tx.in('prices').cell.all().reduce((sum, { value }) => sum + value, 0) }, { overwrite: true });
       },
     }),
     orderThere: mutation({ args: z.string(), spaces: () => ['jobs'], apply: (tx, kind) => enqueue(tx.in('jobs'), kind) }),

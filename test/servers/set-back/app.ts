@@ -13,7 +13,7 @@ export const app = defineApp({
   tables: { ...coordination.tables, note: table<{ id: string }>()({ key: 'id' }) },
   mutations: {
     ...coordination.mutations,
-    add: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.note.put({ id }) }),
+    add: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.note.put({ id }, { overwrite: true }) }),
   },
   access: { from: (space) => space, right: (tx, user) => (tx.note.has(`invite ${user}`) ? 'rw' : undefined) },
   queries: { count: query({ run: (tx) => tx.note.all().length, reduce: sum }) },

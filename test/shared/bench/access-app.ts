@@ -9,7 +9,7 @@ export default defineApp({
   mutations: {
     put: mutation({
       args: unchecked<Item>(),
-      apply: (tx, a) => tx.item.put({ id: a.id, v: a.v }),
+      apply: (tx, a) => tx.item.put({ id: a.id, v: a.v }, { overwrite: true }),
     }),
   },
   // A list of banned users costs as much as one of members, and nobody has to fill it first.

@@ -28,17 +28,17 @@ export const app = defineApp({
   mutations: {
     put: mutation({
       args: unchecked<Item>(),
-      apply: (tx, a) => tx.item.put({ id: a.id, v: a.v }),
+      apply: (tx, a) => tx.item.put({ id: a.id, v: a.v }, { overwrite: true }),
     }),
     putAll: mutation({
       args: unchecked<{ readonly items: readonly Item[] }>(),
       apply: (tx, { items }) => {
-        for (const { id, v } of items) tx.item.put({ id, v });
+        for (const { id, v } of items) tx.item.put({ id, v }, { overwrite: true });
       },
     }),
     schedule: mutation({
       args: unchecked<Meeting>(),
-      apply: (tx, a) => tx.meeting.put({ ...a }),
+      apply: (tx, a) => tx.meeting.put({ ...a }, { overwrite: true }),
     }),
     retitle: mutation({
       args: unchecked<{ id: string; title: string }>(),

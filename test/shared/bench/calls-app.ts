@@ -11,7 +11,7 @@ export const app = defineApp({
     fill: mutation({
       args: z.object({ from: z.number(), count: z.number() }),
       apply: (tx, { from, count }) => {
-        for (let i = from; i < from + count; i++) tx.item.put({ id: `a${i}`, stock: 1_000, name: tx.id() });
+        for (let i = from; i < from + count; i++) tx.item.put({ id: `a${i}`, stock: 1_000, name: tx.id() }, { overwrite: true });
       },
     }),
     pick: mutation({

@@ -25,8 +25,8 @@ export const app = defineApp({
   mutations: {
     name: mutation({
       args: unchecked<{ person: Named[]; project: Named[] }>(),
-      apply: (tx, rows) => (['person', 'project'] as const).forEach((name) => rows[name].forEach((row) => tx[name].put(row))),
+      apply: (tx, rows) => (['person', 'project'] as const).forEach((name) => rows[name].forEach((row) => tx[name].put(row, { overwrite: true }))),
     }),
-    put: mutation({ args: unchecked<Issue[]>(), apply: (tx, rows) => rows.forEach((row) => tx.issue.put(row)) }),
+    put: mutation({ args: unchecked<Issue[]>(), apply: (tx, rows) => rows.forEach((row) => tx.issue.put(row, { overwrite: true })) }),
   },
 });

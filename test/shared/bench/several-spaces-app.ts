@@ -15,8 +15,8 @@ export const app = defineApp({
       args: unchecked<Item & { readonly others: readonly string[] }>(),
       spaces: ({ others }) => others,
       apply: (tx, { id, v, others }) => {
-        tx.item.put({ id, v });
-        for (const space of others) tx.in(space).item.put({ id, v });
+        tx.item.put({ id, v }, { overwrite: true });
+        for (const space of others) tx.in(space).item.put({ id, v }, { overwrite: true });
       },
     }),
     /** Reads each row before it writes it, as a payment does. */

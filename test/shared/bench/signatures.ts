@@ -19,7 +19,7 @@ type Note = { readonly id: number; readonly text: string };
 
 const app = defineApp({
   name: 'signatures', version: 1, tables: { note: table<Note>()({ key: 'id' }) },
-  mutations: { set: mutation({ args: unchecked<Note>(), apply: (tx, note) => tx.note.put(note) }) },
+  mutations: { set: mutation({ args: unchecked<Note>(), apply: (tx, note) => tx.note.put(note, { overwrite: true }) }) },
 });
 
 export async function measureSignatures({ quick }: { readonly quick?: boolean | undefined }): Promise<Record<string, number>> {

@@ -15,7 +15,7 @@ export default defineApp({
       apply: (tx, { id, v }) => {
         let sum = v.length;
         for (let i = 0; i < STEPS; i++) sum = (sum * 31 + i) | 0;
-        tx.item.put({ id, v: sum === 0 ? '' : v });
+        tx.item.put({ id, v: sum === 0 ? '' : v }, { overwrite: true });
       },
     }),
   },

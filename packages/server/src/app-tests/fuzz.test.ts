@@ -55,7 +55,7 @@ test('without the check, it finds a double owner in three steps, and the same ag
 test('it finds a fault that needs a device without a connection', async () => {
   const app = defineApp({
     name: 'counter', version: 1, tables: { count: table<{ id: string; value: number }>()({ key: 'id' }) },
-    mutations: { set: mutation({ args: unchecked<{ value: number }>(), apply: (tx, { value }) => tx.count.put({ id: 'likes', value }) }) },
+    mutations: { set: mutation({ args: unchecked<{ value: number }>(), apply: (tx, { value }) => tx.count.put({ id: 'likes', value }, { overwrite: true }) }) },
   });
   const message = await failureOf(fuzz({
     app, seed,
@@ -95,7 +95,7 @@ test('it runs setup, access and the rules of the server, and reads other spaces'
   const app = withServerRules(defineApp({
     name: 'jobs', version: 1, tables,
     access: { from: () => 'members', right: (tx, user) => (tx.member.has(user) ? 'rw' : undefined) },
-    mutations: { add: mutation({ args, apply: (tx, { id }) => tx.job.put({ id, owner: tx.user }) }) },
+    mutations: { add: mutation({ args, apply: (tx, { id }) => tx.job.put({ id, owner: tx.user }, { overwrite: true }) }) },
   }), { add: { authorize: (_tx, _args, { claims }) => claims?.['sub'] === 'ann' || reject('not-ann') } });
   const seen = new Set<string>();
   await fuzz({

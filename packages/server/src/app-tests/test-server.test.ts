@@ -10,7 +10,7 @@ const app = withServerRules(defineApp({
     member: table<{ user: string; right: 'r' | 'rw' }>()({ key: 'user' }),
   },
   access: { from: () => 'members', right: (tx, user) => tx.member.get(user)?.right },
-  mutations: { add: mutation({ args: unchecked<{ id: string }>(), apply: (tx, note) => tx.note.put(note) }) },
+  mutations: { add: mutation({ args: unchecked<{ id: string }>(), apply: (tx, note) => tx.note.put(note, { overwrite: true }) }) },
 }), { add: { authorize: (_tx, { id }, { claims }) => id !== 'secret' || reject('refused', String(claims?.['sub'])) } });
 
 async function start() {

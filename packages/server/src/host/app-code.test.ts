@@ -33,7 +33,7 @@ const appOf = (version: number, more: object = {}) => defineApp({
     }),
   },
   mutations: {
-    put: mutation({ args: unchecked<Note>(), apply: (tx, note) => tx.note.put(note) }),
+    put: mutation({ args: unchecked<Note>(), apply: (tx, note) => tx.note.put(note, { overwrite: true }) }),
     forget: mutation({ args: unchecked<null>(), apply: () => void reject('full') }),
     refuse: mutation({ args: unchecked<null>(), apply: () => reject('full') }),
     fail: mutation({ args: unchecked<null>(), apply: () => undefined, server: { after: () => void JSON.parse('{') } }),

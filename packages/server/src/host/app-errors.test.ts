@@ -17,7 +17,7 @@ const app = defineApp({
   name: 'notes', version: 1,
   tables: { note: table<{ id: string }>()({ key: 'id' }) },
   mutations: {
-    put: mutation({ args: unchecked<{ id: string }>(), apply: (tx, note) => tx.note.put(note) }),
+    put: mutation({ args: unchecked<{ id: string }>(), apply: (tx, note) => tx.note.put(note, { overwrite: true }) }),
     fail: mutation({ args: unchecked<string>(), apply: (tx) => (tx.note.all(), planted()) }),
   },
   queries: { broken: query({ run: planted }) },

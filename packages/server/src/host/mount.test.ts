@@ -24,7 +24,7 @@ import type { OxbowServer } from './server-options.js';
 
 const app = defineApp({
   name: 'photos', version: 1, files: {}, tables: { photo: table<{ id: string }>()({ key: 'id' }) },
-  mutations: { put: mutation({ args: unchecked<{ id: string }>(), apply: (tx, row) => tx.photo.put(row) }) },
+  mutations: { put: mutation({ args: unchecked<{ id: string }>(), apply: (tx, row) => tx.photo.put(row, { overwrite: true }) }) },
 });
 
 function withHooks(web: FastifyInstance, sync: OxbowServer): FastifyInstance {

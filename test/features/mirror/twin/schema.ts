@@ -42,7 +42,7 @@ export const appOf = (steps: readonly Step[]) => defineApp({
       apply: (tx, { writes }) => {
         for (const { table, id, from, to, row } of writes) {
           if (from !== undefined && from !== to) tx.in(from)[table].delete(id);
-          if (to !== undefined && row !== undefined) tx.in(to)[table].put(row);
+          if (to !== undefined && row !== undefined) tx.in(to)[table].put(row, { overwrite: true });
         }
       },
     }),

@@ -22,7 +22,7 @@ export default defineApp({
       args: unchecked<{ text: string; copies: readonly string[] }>(),
       spaces: ({ copies }) => copies,
       apply: (tx, { text, copies }, { space }) => {
-        for (const name of [space, ...copies]) tx.in(name).note.put({ id: 'note', text });
+        for (const name of [space, ...copies]) tx.in(name).note.put({ id: 'note', text }, { overwrite: true });
       },
     }),
     fill: mutation({

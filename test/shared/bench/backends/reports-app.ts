@@ -22,7 +22,7 @@ export default defineApp({
       server: {
         after: (tx, { from, to }) => {
           for (let i = from; i < to; i++) {
-            tx.booking.put({ id: `booking-${i}`, room: `room-${i % ROOMS}`, hours: 1 + i % 4, title: `Meeting ${i}` });
+            tx.booking.put({ id: `booking-${i}`, room: `room-${i % ROOMS}`, hours: 1 + i % 4, title: `Meeting ${i}` }, { overwrite: true });
           }
         },
       },

@@ -38,14 +38,14 @@ const tables = {
 const app = defineApp({
   name: 'costs', version: 1, tables,
   mutations: {
-    put: mutation({ args: unchecked<Event>(), apply: (tx, event) => tx.event.put(event) }),
+    put: mutation({ args: unchecked<Event>(), apply: (tx, event) => tx.event.put(event, { overwrite: true }) }),
     retitle: mutation({
       args: unchecked<{ id: string; title: string }>(),
       apply: (tx, { id, title }) => tx.event.update(id, { title }),
     }),
-    addOrders: mutation({ args: unchecked<Order[]>(), apply: (tx, orders) => orders.forEach((order) => tx.order.put(order)) }),
+    addOrders: mutation({ args: unchecked<Order[]>(), apply: (tx, orders) => orders.forEach((order) => tx.order.put(order, { overwrite: true })) }),
     checkOrders: mutation({ check: (tx) => tx.order.all().every(({ total }) => total >= 0), apply: () => undefined }),
-    addTasks: mutation({ args: unchecked<Task[]>(), apply: (tx, tasks) => tasks.forEach((task) => tx.task.put(task)) }),
+    addTasks: mutation({ args: unchecked<Task[]>(), apply: (tx, tasks) => tasks.forEach((task) => tx.task.put(task, { overwrite: true })) }),
     finish: mutation({
       args: unchecked<string[]>(),
       apply: (tx, ids) => ids.forEach((id) => tx.task.update(id, { isDone: true })),

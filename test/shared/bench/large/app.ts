@@ -18,8 +18,8 @@ export const app = defineApp({
       args: unchecked<{ from: number; to: number }>(),
       apply(tx: TrackerTx, { from, to }) {
         for (let n = from; n < to; n++) {
-          tx.issue.put(issueOf(n));
-          tx.comment.put(commentOf(n));
+          tx.issue.put(issueOf(n), { overwrite: true });
+          tx.comment.put(commentOf(n), { overwrite: true });
         }
       },
     }),
@@ -27,6 +27,6 @@ export const app = defineApp({
       args: unchecked<{ id: string; title: string }>(),
       apply: (tx: TrackerTx, { id, title }) => void tx.issue.update(id, { title }),
     }),
-    say: mutation({ args: unchecked<Comment>(), apply: (tx: TrackerTx, comment) => void tx.comment.put(comment) }),
+    say: mutation({ args: unchecked<Comment>(), apply: (tx: TrackerTx, comment) => void tx.comment.put(comment, { overwrite: true }) }),
   },
 });

@@ -15,20 +15,20 @@ export const app = defineApp({
     page: table<Item>()({ key: 'id', indexes: { byWord: [words('v')] } }),
   },
   mutations: {
-    put: mutation({ args: unchecked<Item>(), apply: (tx, { id, v }) => tx.item.put({ id, v }) }),
+    put: mutation({ args: unchecked<Item>(), apply: (tx, { id, v }) => tx.item.put({ id, v }, { overwrite: true }) }),
     archive: mutation({
       args: unchecked<number>(),
       apply: () => undefined,
       server: {
         after: (tx, rows) => {
           const word = (): string => Math.floor(20_000 ** tx.random()).toString(36);
-          for (let n = 0; n < rows; n++) tx.page.put({ id: `${n}`, v: Array.from({ length: 40 }, word).join(' ') });
+          for (let n = 0; n < rows; n++) tx.page.put({ id: `${n}`, v: Array.from({ length: 40 }, word).join(' ') }, { overwrite: true });
         },
       },
     }),
     propose: mutation({
       args: unchecked<Item & { readonly title: string }>(),
-      apply: (tx, { id, v }) => tx.page.put({ id, v }),
+      apply: (tx, { id, v }) => tx.page.put({ id, v }, { overwrite: true }),
       server: { check: (tx, { title }) => tx.page.index('byWord').search(title).none() },
     }),
   },

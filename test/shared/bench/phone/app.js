@@ -23,10 +23,10 @@ const app = defineApp({
     fill: mutation({
       args: unchecked(),
       apply(tx, from) {
-        for (let n = from; n < from + BATCH; n++) tx.job.put(jobOf(n));
+        for (let n = from; n < from + BATCH; n++) tx.job.put(jobOf(n), { overwrite: true });
       },
     }),
-    attach: mutation({ args: unchecked(), apply: (tx, id) => tx.photo.put({ id }) }),
+    attach: mutation({ args: unchecked(), apply: (tx, id) => tx.photo.put({ id }, { overwrite: true }) }),
   },
 });
 const open = (storage, ...sync) => openReplica({ app, storage, sync, dev: false, fallbackToMemory: false });

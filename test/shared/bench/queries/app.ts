@@ -60,7 +60,7 @@ export default defineApp({
   mutations: {
     people: mutation({
       apply: (tx) => {
-        for (let user = 0; user < PEOPLE; user++) for (const team of teamsOf(user)) tx.member.put({ id: `t${team}/u${user}` });
+        for (let user = 0; user < PEOPLE; user++) for (const team of teamsOf(user)) tx.member.put({ id: `t${team}/u${user}` }, { overwrite: true });
       },
     }),
     issues: mutation({

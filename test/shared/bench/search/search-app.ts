@@ -9,5 +9,5 @@ export interface Page {
 export const app = defineApp({
   name: 'wiki', version: 1,
   tables: { page: table<Page>()({ key: 'id', indexes: { byWord: [words({ title: 10, body: 1 })] } }) },
-  mutations: { put: mutation({ args: unchecked<Page[]>(), apply: (tx, pages) => pages.forEach((page) => tx.page.put(page)) }) },
+  mutations: { put: mutation({ args: unchecked<Page[]>(), apply: (tx, pages) => pages.forEach((page) => tx.page.put(page, { overwrite: true })) }) },
 });

@@ -44,14 +44,14 @@ export function withBackends(base: typeof app, lacked?: string) {
       guarded: mutation({
         args: unchecked<Note>(),
         spaces: () => ['locks'],
-        apply: (tx, note) => tx.note.put(note),
+        apply: (tx, note) => tx.note.put(note, { overwrite: true }),
         server: { check: (tx, note) => holds(tx.in('locks'), note) || reject('lock-lost') },
       }),
       order: mutation({
         args: unchecked<Order>(),
         spaces: () => ['jobs'],
         check: (tx, { slot }) => !tx.order.has(slot),
-        apply: (tx, order) => tx.order.put({ ...order, number: tx.id() }),
+        apply: (tx, order) => tx.order.put({ ...order, number: tx.id() }, { overwrite: true }),
         server: { after: (tx, { id, at }) => enqueue(tx.in('jobs'), 'deliver', { id }, { at }) },
       }),
     },

@@ -37,12 +37,12 @@ export const cardMutations = {
     apply: (tx, { id, to }) => {
       if (to === null) return tx.card.delete(id);
       const { column, after, before } = to;
-      return tx.card.put({ id, column, rank: place(tx.card, 'byColumn', [column], { id, after, before }) });
+      return tx.card.put({ id, column, rank: place(tx.card, 'byColumn', [column], { id, after, before }) }, { overwrite: true });
     },
     inverse: (a) => ({ name: 'moveCard', args: { id: a.id, to: a.from, from: a.to, wish: undoWishOf(a) } }),
   }),
   pasteCard: define({
     args: unchecked<Card>(),
-    apply: (tx, { id, column, rank }) => tx.card.put({ id, column, rank }),
+    apply: (tx, { id, column, rank }) => tx.card.put({ id, column, rank }, { overwrite: true }),
   }),
 };

@@ -44,11 +44,11 @@ export type StockTables = ReturnType<typeof tablesOf>;
 function take(tx: Tx<StockTables>, steps: readonly Step[]): void {
   for (const step of steps) {
     switch (step.kind) {
-      case 'put': tx.item.put(step.item); break;
+      case 'put': tx.item.put(step.item, { overwrite: true }); break;
       case 'insert': tx.item.insert(step.item); break;
       case 'edit': if (tx.item.has(step.id)) tx.item.update(step.id, step.patch); break;
       case 'delete': tx.item.delete(step.id); break;
-      case 'addShelf': tx.shelf.put({ id: step.id }); break;
+      case 'addShelf': tx.shelf.put({ id: step.id }, { overwrite: true }); break;
       case 'deleteShelf': tx.shelf.delete(step.id); break;
     }
   }

@@ -67,25 +67,25 @@ export const app = defineApp({
   name: 'lost-day', version: 1, tables, access: { ...workspaces.access, keepOwnUpdatesDays: 7 },
   mutations: {
     ...workspaces.mutations, ...coordination.mutations,
-    set: define({ args: unchecked<Cell>(), apply: (tx, cell) => tx.cell.put(cell) }),
+    set: define({ args: unchecked<Cell>(), apply: (tx, cell) => tx.cell.put(cell, { overwrite: true }) }),
     remove: define({ args: unchecked<string>(), apply: (tx, id) => tx.cell.delete(id) }),
     count: define({ args: unchecked<string>(), apply: (tx, id) => tx.cell.put({ id, value: (tx.cell.get(id)?.value ?? 0) + 1 }) }),
     sell: define({
       args: unchecked<string>(), spaces: () => [PRICES],
-      apply: (tx, id) => tx.cell.put({ id, value: tx.in(PRICES).cell.get('price')?.value ?? 0 }),
+      apply: (tx, id) => tx.cell.put({ id, value: tx.in(PRICES).cell.get('price')?.value ?? 0 }, { overwrite: true }),
     }),
     bill: define({
       args: unchecked<string>(), spaces: () => [BOOKS],
-      apply: (tx, id) => tx.in(BOOKS).cell.put({ id, value: tx.in(BOOKS).cell.all().length + 1 }),
+      apply: (tx, id) => tx.in(BOOKS).cell.put({ id, value: tx.in(BOOKS).cell.all().length + 1 }, { overwrite: true }),
     }),
     claim: define({
-      args: unchecked<Cell>(), check: (tx, { id }) => !tx.cell.has(id), apply: (tx, cell) => tx.cell.put(cell),
+      args: unchecked<Cell>(), check: (tx, { id }) => !tx.cell.has(id), apply: (tx, cell) => tx.cell.put(cell, { overwrite: true }),
       alternatives: ({ id, value }) => [1, 2, 3].map((next) => ({ id: `${id} ${next}`, value })),
     }),
     order: define({
       args: unchecked<string>(), spaces: () => [JOBS],
       apply: (tx, id) => {
-        tx.cell.put({ id, value: 0 });
+        tx.cell.put({ id, value: 0 }, { overwrite: true });
         enqueue(tx.in(JOBS), 'deliver', id);
       },
     }),

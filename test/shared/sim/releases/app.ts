@@ -71,7 +71,7 @@ function release(version: number): AppDefinition {
       journal: table<{ id: string }>()({ key: 'id' }),
     },
     mutations: Object({
-      add: mutation({ args: unchecked<Row>(), apply: (tx, job) => Object(tx).job.put(job) }),
+      add: mutation({ args: unchecked<Row>(), apply: (tx, job) => Object(tx).job.put(job, { overwrite: true }) }),
       saveForm: edit(form, patch, { version: Object.keys(upgrade).length + 1, upgrade }),
       retitle: edit({ title: z.string(), ...code }, (job, id, args) => job.put({ ...job.get(id), ...args })),
       setState: edit({ state }, patch),
@@ -80,7 +80,7 @@ function release(version: number): AppDefinition {
         args: z.object({ id: z.string(), ticket: z.number() }),
         apply: (tx, { id, ticket }) => {
           const { tags = [], labels = '' } = Object(tx).job.get(id);
-          Object(tx).journal.put({ id: countIdOf(ticket), count: (has('tags') ? tags : labels.split(',')).length });
+          Object(tx).journal.put({ id: countIdOf(ticket), count: (has('tags') ? tags : labels.split(',')).length }, { overwrite: true });
           sign(Object(tx), ticket);
         },
       }),

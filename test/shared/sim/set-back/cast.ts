@@ -34,9 +34,9 @@ export const app = defineApp({
     signed: table<{ id: string; by: string | null }>()({ key: 'id' }),
   },
   mutations: {
-    note: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.note.put({ id }) }),
-    sign: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.signed.put({ id, by: tx.user }) }),
-    invite: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.member.put({ id }) }),
+    note: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.note.put({ id }, { overwrite: true }) }),
+    sign: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.signed.put({ id, by: tx.user }, { overwrite: true }) }),
+    invite: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.member.put({ id }, { overwrite: true }) }),
   },
   access: { from: (space) => space, right: (tx, user) => (tx.member.has(user) ? 'rw' : undefined) },
 });

@@ -35,7 +35,7 @@ export const app = defineApp({
   name: 'train', version: 1, files: {},
   tables: { note: table<Note>()({ key: 'id' }) },
   mutations: {
-    put: mutation({ args: unchecked<readonly Note[]>(), apply: (tx, notes) => notes.forEach((note) => tx.note.put(note)) }),
+    put: mutation({ args: unchecked<readonly Note[]>(), apply: (tx, notes) => notes.forEach((note) => tx.note.put(note, { overwrite: true })) }),
     like: mutation({ args: unchecked<string>(), apply: (tx, id) => void tx.note.update(id, { likes: (tx.note.get(id)?.likes ?? 0) + 1 }) }),
   },
   queries: { texts: query({ run: (tx) => tx.note.all().map(({ text }) => text), reduce: (a) => a }) },

@@ -34,12 +34,12 @@ export const app = defineApp({
   mutations: {
     put: mutation({
       args: unchecked<Item>(),
-      apply: (tx, item) => tx.item.put(item),
+      apply: (tx, item) => tx.item.put(item, { overwrite: true }),
     }),
     add: mutation({
       args: unchecked<Item>(),
       check: (tx, item) => !tx.item.has(item.id),
-      apply: (tx, item) => tx.item.put(item),
+      apply: (tx, item) => tx.item.put(item, { overwrite: true }),
       merge: (_tx, item) => reject('taken', { id: item.id }),
     }),
     give: mutation({
@@ -60,7 +60,7 @@ export const app = defineApp({
       args: unchecked<readonly Item[]>(),
       apply: (tx, items) => items.forEach(async (item) => {
         await undefined;
-        tx.item.put(item);
+        tx.item.put(item, { overwrite: true });
       }),
     }),
     /** Wrong on purpose: it starts something that fails after the transaction has ended. */

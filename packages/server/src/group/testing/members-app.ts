@@ -30,7 +30,7 @@ export const membersApp = defineApp({
       spaces: ({ site }) => [site],
       apply: (tx, { site, user, right }) => {
         if (right === undefined) tx.in(site).member.delete(user);
-        else tx.in(site).member.put({ id: user, right });
+        else tx.in(site).member.put({ id: user, right }, { overwrite: true });
       },
     }),
     ban: mutation({
@@ -39,12 +39,12 @@ export const membersApp = defineApp({
     }),
     note: mutation({
       args: unchecked<{ readonly id: string; readonly text?: string }>(),
-      apply: (tx, { id, text = '' }) => tx.note.put({ id, text }),
+      apply: (tx, { id, text = '' }) => tx.note.put({ id, text }, { overwrite: true }),
     }),
     noteIn: mutation({
       args: unchecked<{ readonly id: string; readonly space: string }>(),
       spaces: ({ space }) => [space],
-      apply: (tx, { id, space }) => tx.in(space).note.put({ id, text: '' }),
+      apply: (tx, { id, space }) => tx.in(space).note.put({ id, text: '' }, { overwrite: true }),
     }),
   },
   access: {

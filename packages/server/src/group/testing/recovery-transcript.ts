@@ -30,8 +30,8 @@ const app = defineApp({
     note: mutation({
       args: unchecked<Note>(), spaces: ({ writes, reads }) => [writes ?? [], reads ?? []].flat(),
       apply: (tx, { id, writes, reads }) => {
-        tx.note.put({ id, seen: reads ? tx.in(reads).note.all().length : 0 });
-        if (writes) tx.in(writes).note.put({ id, seen: 0 });
+        tx.note.put({ id, seen: reads ? tx.in(reads).note.all().length : 0 }, { overwrite: true });
+        if (writes) tx.in(writes).note.put({ id, seen: 0 }, { overwrite: true });
       },
     }),
   },

@@ -44,7 +44,7 @@ export const testApp = defineApp({
     book: mutation({
       args: unchecked<Booking & { readonly orElse?: readonly number[] }>(),
       check: (tx, a) => tx.booking.index('bySlot').get(a.room, a.hour).none(),
-      apply: (tx, a) => tx.booking.put({ id: a.id, room: a.room, hour: a.hour }),
+      apply: (tx, a) => tx.booking.put({ id: a.id, room: a.room, hour: a.hour }, { overwrite: true }),
       alternatives: (a) => (a.orElse ?? []).map((hour) => ({ ...a, hour })),
       merge: (_tx, a) => reject('room-taken', { room: a.room, hour: a.hour }),
     }),
@@ -68,8 +68,8 @@ export const testApp = defineApp({
       },
       apply: (tx, invitation) => {
         const { id, hour } = invitation;
-        for (const home of homesOf(invitation)) tx.in(home).booking.put({ id, room: '', hour });
-        tx.booking.put({ id, room: '', hour });
+        for (const home of homesOf(invitation)) tx.in(home).booking.put({ id, room: '', hour }, { overwrite: true });
+        tx.booking.put({ id, room: '', hour }, { overwrite: true });
       },
     }),
     /** Moves money from the own space to another one. At first, each space has ten. */
@@ -90,7 +90,7 @@ export const testApp = defineApp({
       spaces: Object.keys,
       apply: (tx, totals) => {
         for (const [space, total] of Object.entries(totals)) {
-          tx.in(space).counter.put({ id: 'money', total });
+          tx.in(space).counter.put({ id: 'money', total }, { overwrite: true });
         }
       },
       inverse: (totals, { before }) => ({
@@ -108,7 +108,7 @@ export const testApp = defineApp({
     blow: mutation({
       args: unchecked<Blow>(),
       apply: (tx, a) => {
-        for (const row of blobsOf(a)) tx.blob.put(row);
+        for (const row of blobsOf(a)) tx.blob.put(row, { overwrite: true });
       },
     }),
     /** Does the same in another space. */
@@ -116,7 +116,7 @@ export const testApp = defineApp({
       args: unchecked<Blow & { readonly to: string }>(),
       spaces: ({ to }) => [to],
       apply: (tx, a) => {
-        for (const row of blobsOf(a)) tx.in(a.to).blob.put(row);
+        for (const row of blobsOf(a)) tx.in(a.to).blob.put(row, { overwrite: true });
       },
     }),
     /** Doubles a counter of another space. Throws if there is no such counter. */

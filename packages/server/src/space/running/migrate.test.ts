@@ -44,10 +44,10 @@ const appOf = (version: number): AppDefinition => {
       plain: table<Note>()({ key: 'id' }),
     },
     mutations: {
-      put: mutation({ args: unchecked<Note>(), apply: (tx, a) => tx.note.put(a) }),
+      put: mutation({ args: unchecked<Note>(), apply: (tx, a) => tx.note.put(a, { overwrite: true }) }),
       fill: mutation({
         args: unchecked<readonly Note[]>(),
-        apply: (tx, notes) => notes.forEach((note) => tx.note.put(note)),
+        apply: (tx, notes) => notes.forEach((note) => tx.note.put(note, { overwrite: true })),
       }),
     },
   });

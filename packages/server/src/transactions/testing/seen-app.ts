@@ -55,10 +55,10 @@ export const seenApp = defineApp({
         const seen = look(tx, work);
         for (const space of writes) {
           const { list, post } = tx.in(space);
-          if (how !== 'append') post.put({ id, key });
+          if (how !== 'append') post.put({ id, key }, { overwrite: true });
           else list.put({ id: key, items: [...list.get(key)?.items ?? [], id] });
         }
-        tx.seen.put({ id, seen });
+        tx.seen.put({ id, seen }, { overwrite: true });
       },
     }),
   },

@@ -15,7 +15,7 @@ const app = defineApp({
   version: 1,
   tables: { event: table<Event>()({ key: 'id', indexes: { byStart: ['start'] } }) },
   mutations: {
-    put: mutation({ args: unchecked<Event>(), apply: (tx, event) => tx.event.put(event) }),
+    put: mutation({ args: unchecked<Event>(), apply: (tx, event) => tx.event.put(event, { overwrite: true }) }),
     retitle: mutation({
       args: unchecked<{ readonly id: string; readonly title: string }>(),
       apply: (tx, { id, title }) => tx.event.update(id, { title }),

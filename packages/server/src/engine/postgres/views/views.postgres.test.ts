@@ -45,7 +45,7 @@ const rooms = defineApp({
   name: 'rooms', version: 1,
   tables: { booking: table({ schema: Booking, key: 'id' }) },
   mutations: {
-    book: mutation({ args: Booking, apply: (tx, booking) => tx.booking.put(booking) }),
+    book: mutation({ args: Booking, apply: (tx, booking) => tx.booking.put(booking, { overwrite: true }) }),
     cancel: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.booking.delete(id) }),
   },
 });
