@@ -35,6 +35,7 @@
  * --world small-pages: tables count as large (clients/small-pages.ts). --pageRows 3: the same in
  * any scene.
  * --world constraints: the app has constraints, and its next release adds one (constraints/).
+ * --world saves: users save whole rows, which must erase no unseen write (saves/).
  * --world unreadable: programs restart with unsent updates, which their stores often fail to read.
  * --world workspaces: users join a workspace, write in it, and leave it (workspaces/).
  * --world expiry, expiry-combined, expiry-recovery: the servers' commits expire within a second.

@@ -44,6 +44,7 @@ import { Programs } from './clients/programs.js';
 import { useSmallPages } from './clients/small-pages.js';
 import { hasFeature } from './combined.js';
 import { checkConstraints } from './constraints/checks.js';
+import { checkSaves } from './saves/checks.js';
 import type { FileCounts } from './files/checks.js';
 import { FileWorld } from './files/file-world.js';
 import { KeepWorld } from './keep/keep-world.js';
@@ -183,7 +184,7 @@ class Run {
   readonly #callers: Callers | undefined;
   readonly #parts: readonly Part[];
   readonly #coverage = emptyCoverage();
-  readonly #constraintDeeds: Record<string, number> = {};
+  readonly #checkedDeeds: Record<string, number> = {};
 
   constructor({ world, random, swarm }: { world: World; random: Random; swarm: Swarm }, isLean: boolean) {
     const lean = isLean ? new LeanLinks(world, random.fork('lean')) : undefined;
@@ -264,7 +265,7 @@ class Run {
       keptUpdates: this.#keep?.checked,
       deeds: this.#servers instanceof People ? this.#servers.deeds : {
         ...this.#staff?.checks.counts, ...this.#askers?.counts, ...this.#callers?.counts, ...this.#callers?.readers?.counts,
-        ...this.#setting.network.lean?.counts, ...this.#constraintDeeds,
+        ...this.#setting.network.lean?.counts, ...this.#checkedDeeds,
       },
       killedAt: this.#servers instanceof Servers ? this.#servers.killedAt : [],
     };
@@ -421,7 +422,10 @@ class Run {
     const truth = truthOf(this.#setting, space);
     const rows = rowsAfter(truth.entries);
     checkNoDoubleBooking(rows, `the order of ${space}`);
-    for (const history of swarm.constraints ? truth.histories : []) checkConstraints(history, space, this.#constraintDeeds);
+    for (const history of swarm.constraints ? truth.histories : []) checkConstraints(history, space, this.#checkedDeeds);
+    for (const history of swarm.saves ? truth.histories : []) {
+      checkSaves(history, space, (other) => truthOf(this.#setting, other), this.#checkedDeeds);
+    }
     checkCounters(truth, rows);
     checkText(truth, space);
     checkBlocks(truth, space);

@@ -80,6 +80,8 @@ export interface Scene extends SharingScene {
   readonly text?: number;
   /** 1: the app has constraints (constraints/), in a world that the seed picks. */
   readonly constraints?: number;
+  /** 1: users save whole rows (saves/), in one of the worlds of `constraints`. */
+  readonly saves?: number;
   /** 1: programs and tabs also ask named queries (queries/). It adds to any other scene. */
   readonly queries?: number;
   /**
@@ -199,6 +201,7 @@ export interface Swarm {
   readonly text?: true;
   readonly queries?: true;
   readonly constraints?: true;
+  readonly saves?: true;
   /** Missing: the app has no files. */
   readonly uploads?: FileSwarm;
   readonly keep?: KeepSwarm;
@@ -542,6 +545,10 @@ function drawWithConstraints(random: Random, scene: Scene): Swarm {
 export function drawSwarm(random: Random, scene: Scene = {}): Swarm {
   if (scene.queries === 1) return { ...drawSwarm(random, { ...scene, queries: 0 }), queries: true };
   if (scene.constraints === 1) return drawWithConstraints(random, scene);
+  if (scene.saves === 1) {
+    const { constraints: _, ...all } = drawWithConstraints(random, { ...scene, saves: 0 });
+    return { ...all, saves: true };
+  }
   if (scene.text === 1) return drawWithText(random, scene);
   if (scene.calls === 1) return { ...drawSwarm(random, { ...scene, calls: 0 }), calls: true };
   if (scene.presence === 1) return drawWithPresence(random, scene);
@@ -964,7 +971,7 @@ function drawAll(random: Random, scene: Scene): Swarm {
   };
 }
 
-type Counts = Required<Omit<Scene, 'constraints' | 'setBack' | 'releases' | 'lean' | 'train' | 'recovery' | 'idle' | 'pageRows' | 'queries' | 'faults' | 'calls' | 'outage' | 'postgres' | 'presence' | 'snapshots' | 'members' | 'combined' | 'features' | 'regrouping' | 'backends' | 'role' | 'uploads' | 'keep' | 'serverless' | 'text' | 'reads' | keyof SharingScene>>;
+type Counts = Required<Omit<Scene, 'constraints' | 'saves' | 'setBack' | 'releases' | 'lean' | 'train' | 'recovery' | 'idle' | 'pageRows' | 'queries' | 'faults' | 'calls' | 'outage' | 'postgres' | 'presence' | 'snapshots' | 'members' | 'combined' | 'features' | 'regrouping' | 'backends' | 'role' | 'uploads' | 'keep' | 'serverless' | 'text' | 'reads' | keyof SharingScene>>;
 
 function drawCounts(random: Random, { faults: _, outage = 'none', postgres, ...fixed }: Scene): Counts {
   const scene = postgres === 1 ? { ...drawDatabaseCounts(random.fork('database')), ...fixed } : fixed;

@@ -104,6 +104,7 @@ export const WORLDS: Readonly<Record<string, Scene>> = {
   'set-back': { setBack: 1 },
   releases: { releases: 1 },
   constraints: { constraints: 1 },
+  saves: { saves: 1 },
   postgres: { postgres: 1 },
   'app-code': { faults: APP_CODE },
   'long-turns': { servers: 3, browsers: 0, faults: LONG_TURNS },

@@ -7,6 +7,7 @@ import { CALL_BUGS } from './calls.js';
 import { CLOSING_BUGS } from './closing.js';
 import { COMBINED_BUGS } from './combined.js';
 import { CONSTRAINT_BUGS } from './constraints.js';
+import { SAVE_BUGS } from './saves.js';
 import { COPY_BUGS } from './copies.js';
 import { AUTHOR_ORDER_BUGS } from './author-order.js';
 import { FEED_BUGS } from './feed.js';
@@ -49,6 +50,7 @@ export const ALL_BUGS: readonly PlantedBug[] = [
   ...SERVICE_BUGS, ...POSTGRES_BUGS, ...MEMBER_BUGS, ...REGROUPING_BUGS, ...BACKEND_BUGS,
   ...FEED_BUGS, ...REPORT_BUGS, ...SERVERLESS_BUGS, ...HEALING_BUGS, ...SET_BACK_BUGS, ...RELEASE_BUGS,
   ...CONSTRAINT_BUGS,
+  ...SAVE_BUGS,
   ...FILE_BUGS, ...KEEP_BUGS, ...PRESENCE_BUGS, ...COMBINED_BUGS, ...HOSTING_BUGS, ...TEXT_BUGS,
   ...OFFLINE_BUGS, ...QUERY_BUGS, ...CALL_BUGS, ...LEAN_LINK_BUGS, ...TRAIN_BUGS, ...RECOVERY_BUGS,
   ...PHONE_BUGS, ...LARGE_SPACE_BUGS, ...COPY_BUGS,

@@ -12,6 +12,7 @@ import type { LogEntry } from '../../../../packages/sdk/src/replica/log/log.js';
 import type { SpaceReplica } from '../../../../packages/sdk/src/replica/space/space.js';
 import { OVER_SPACES, type app } from '../clients/app.js';
 import type { StockTables } from '../constraints/app.js';
+import type { SheetTables } from '../saves/app.js';
 import { canonical, checkEqualRows, Violation, type RowsByTable, type Truth } from './checkers.js';
 import { PagedTable } from '../../../../packages/sdk/src/replica/disk/paged-table.js';
 
@@ -33,10 +34,11 @@ export function withoutRows(rows: RowsByTable, effects: readonly Effect[]): Rows
     .map(([table, all]) => [table, all.filter(([key]) => !isWritten(table, key))]));
 }
 
-function rowsOf(tx: SimTx & Partial<ReadTx<StockTables>>): RowsByTable {
+function rowsOf(tx: SimTx & Partial<ReadTx<StockTables & SheetTables>>): RowsByTable {
   return {
     ...(tx.item && { item: tx.item.all().map((row) => [row.id, row] as const) }),
     ...(tx.shelf && { shelf: tx.shelf.all().map((row) => [row.id, row] as const) }),
+    ...(tx.sheet && { sheet: tx.sheet.all().map((row) => [row.id, row] as const) }),
     booking: tx.booking.all().map((row) => [row.id, row] as const),
     counter: tx.counter.all().map((row) => [row.id, row] as const),
     pin: tx.pin.all().map((row) => [row.id, row] as const),

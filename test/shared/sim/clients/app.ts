@@ -15,13 +15,14 @@
  * - `moveCard` and `pasteCard` change ordered lists (cards.ts).
  * - Version 2 marks each counter once, and renames the argument `by` of `add` to `amount`.
  */
-import { defineApp, mutation, reject, table, unchecked, type TableOf } from '@oxbow/sdk/internal';
+import { defineApp, mutation, reject, table, unchecked, type PutOptions, type TableOf } from '@oxbow/sdk/internal';
 import { textMutation, textTable, type TextTable } from '@oxbow/sdk/text';
 import { withBackends, type BackendApp } from '../backends/app.js';
 import { CHUNK_BYTES } from '../files/draw.js';
 import { append, spacesOf, type AppendArgs, type Found, type List } from '../../checkers/list-workload.js';
 import { hasFeature, type Feature } from '../combined.js';
 import { withStock } from '../constraints/app.js';
+import { withSheets } from '../saves/app.js';
 import { withWorkspaces } from '../workspaces/app.js';
 import { cardMutations, cardTables } from './cards.js';
 import { QUERIES } from '../queries/app.js';
@@ -76,11 +77,11 @@ interface PinArgs {
 }
 interface PinTx {
   readonly booking: { has(key: string): boolean };
-  readonly pin: { put(row: Pin): void };
+  readonly pin: { put(row: Pin, options: PutOptions): void };
 }
 
 function pin(tx: PinTx, { id, booking }: PinArgs): void {
-  tx.pin.put({ id, booking, isThere: tx.booking.has(booking) });
+  tx.pin.put({ id, booking, isThere: tx.booking.has(booking) }, { overwrite: true });
 }
 
 export interface Post {
@@ -95,7 +96,7 @@ export interface Answer {
 }
 /** The mutations that name other spaces. Commits do not keep their arguments. */
 export const OVER_SPACES: ReadonlySet<string> =
-  new Set(['give', 'append', 'post', 'shift', 'invite', 'deliver']);
+  new Set(['give', 'append', 'post', 'shift', 'invite', 'deliver', 'saveSheetIn']);
 /** What the pin of a post has in place of a booking. */
 export const POSTED = 'posted';
 
@@ -168,7 +169,7 @@ function makeApp(version: 1 | 2, hasAccess = false) {
       book: mutation({
         args: unchecked<Book>(),
         check: (tx, a) => tx.booking.index('bySlot').get(a.room, a.hour).none(),
-        apply: (tx, a) => tx.booking.put({ id: a.id, room: a.room, hour: a.hour, title: a.title }),
+        apply: (tx, a) => tx.booking.put({ id: a.id, room: a.room, hour: a.hour, title: a.title }, { overwrite: true }),
         alternatives: (a) => a.orElse.map((slot) => ({ ...a, ...slot })),
         merge: (_tx, a) => reject('room-taken', { room: a.room, hour: a.hour }),
         inverse: (a) => ({ name: 'cancel', args: { id: a.id, wish: undoWishOf(a) } }),
@@ -182,7 +183,7 @@ function makeApp(version: 1 | 2, hasAccess = false) {
             hour = taken.hour + 1;
           }
           if (hour >= HOURS) return reject('room-full', { room: a.room });
-          tx.booking.put({ id: a.id, room: a.room, hour, title: tx.id() });
+          tx.booking.put({ id: a.id, room: a.room, hour, title: tx.id() }, { overwrite: true });
           return undefined;
         },
       }),
@@ -241,12 +242,12 @@ function makeApp(version: 1 | 2, hasAccess = false) {
         spaces: ({ to }) => to,
         check: (tx, { booking }) => booking === undefined || tx.booking.has(booking) || reject('gone'),
         apply: (tx, { id, to }) => {
-          for (const space of to) tx.in(space).pin.put({ id, booking: POSTED, isThere: true });
+          for (const space of to) tx.in(space).pin.put({ id, booking: POSTED, isThere: true }, { overwrite: true });
         },
       }),
       answer: mutation({
         args: unchecked<Answer>(),
-        apply: (tx, { id, post }) => tx.pin.put({ id, booking: post, isThere: tx.pin.has(post) }),
+        apply: (tx, { id, post }) => tx.pin.put({ id, booking: post, isThere: tx.pin.has(post) }, { overwrite: true }),
         ifNeededIsRefused: 'reject',
       }),
       shift: mutation({
@@ -258,7 +259,7 @@ function makeApp(version: 1 | 2, hasAccess = false) {
           const { booking } = tx.in(to);
           if (!booking.index('bySlot').get(row.room, row.hour).none()) return reject('room-taken');
           tx.booking.delete(id);
-          booking.put(row);
+          booking.put(row, { overwrite: true });
           return undefined;
         },
       }),
@@ -266,14 +267,14 @@ function makeApp(version: 1 | 2, hasAccess = false) {
         args: unchecked<Member & { site: string }>(),
         spaces: ({ site }, { space }) => (site === space ? [] : [site]),
         apply: (tx, { id, right, site }, { space }) =>
-          (site === space ? tx : tx.in(site)).member.put({ id, right }),
+          (site === space ? tx : tx.in(site)).member.put({ id, right }, { overwrite: true }),
       }),
       write,
       ...cardMutations,
       brittle: mutation({
         args: unchecked<{ id: string }>(),
         apply: (tx, a) => {
-          tx.counter.put({ ...fresh, id: `${a.id}-seen`, total: tx.random() });
+          tx.counter.put({ ...fresh, id: `${a.id}-seen`, total: tx.random() }, { overwrite: true });
           if ((tx.counter.get(a.id)?.total ?? 0) % 3 === 0) throw new Error('not on a multiple of three');
         },
       }),
@@ -289,6 +290,7 @@ export type Version = keyof typeof apps;
 const appsWithAccess = { 1: makeApp(1, true), 2: makeApp(2, true) } as const;
 const appsWithWorkspaces = { 1: withWorkspaces(apps[1]), 2: withWorkspaces(apps[2]) } as const;
 const appsWithStock = { 1: withStock(apps[1]), 2: withStock(apps[2]) } as const;
+const appsWithSheets = { 1: withSheets(apps[1]), 2: withSheets(apps[2]) } as const;
 
 /** What a tab shows to the others in a run with presence. */
 export interface Shown {
@@ -299,7 +301,7 @@ export interface Shown {
 }
 export const SHOWN = unchecked<Shown>();
 
-type Kinds = Partial<Record<'members' | 'backends' | 'uploads' | 'presence' | 'queries' | 'constraints', unknown>> & {
+type Kinds = Partial<Record<'members' | 'backends' | 'uploads' | 'presence' | 'queries' | 'constraints' | 'saves', unknown>> & {
   readonly features?: readonly Feature[];
 };
 
@@ -318,6 +320,7 @@ export function backendAppOf(kinds: Kinds, version: Version, lacked?: string): B
 /** The app with all that a run of this kind needs. */
 export function appOf(kinds: Kinds, version: Version): typeof app {
   if (kinds.constraints !== undefined) return appsWithStock[version];
+  if (kinds.saves !== undefined) return appsWithSheets[version];
   if (kinds.queries !== undefined) return { ...appOf({ ...kinds, queries: undefined }, version), queries: QUERIES };
   const { backends, uploads, presence } = kinds;
   // reason: it has all tables and mutations of `app`, but its type names only the added mutations.

@@ -5,6 +5,7 @@ import { OxbowError, type ReadTx } from '@oxbow/sdk/internal';
 import { columnsOf, spotOf } from '../checks/lists.js';
 import { hasFeature } from '../combined.js';
 import { drawStock } from '../constraints/draw.js';
+import { drawSave } from '../saves/draw.js';
 import { HOURS, LIST, POSTED, type app, type Booking, type Pin } from './app.js';
 import type { Random } from '../world/random.js';
 import type { Swarm } from '../swarm.js';
@@ -43,6 +44,7 @@ export const isRetried = ({ name, outcome, undoes }: ConflictRecord): boolean =>
  */
 export function drawMutation(random: Random, replica: SpaceReplica<typeof app>, swarm: Swarm): Drawn {
   if (swarm.constraints && random.chance(0.75)) return drawStock(random, replica, swarm.spaces);
+  if (swarm.saves && random.chance(0.75)) return drawSave(random, replica, swarm.spaces);
   if (hasFeature(swarm, 'ordered lists') && random.chance(0.35)) {
     return random.chance(0.3) ? drawPaste(random) : drawMove(random, replica);
   }

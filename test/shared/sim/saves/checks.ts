@@ -1,0 +1,50 @@
+/**
+ * Finds lost writes in the commits of a space, without the product's code and without asking what
+ * anybody knew. A save keeps all marks that its author saw (app.ts), so it never saw one that it
+ * erases. Only a retry may do that to the mark of another user, because the user has chosen to.
+ *
+ * A product that refused every save would pass that. So no save may be refused either if the sheet
+ * is still the one that its author saw.
+ */
+import { keyText, updateKey, type CommitEntry } from '@oxbow/sdk/internal';
+import { canonical, Violation, type Truth } from '../checks/checkers.js';
+import type { Save, Sheet } from './app.js';
+
+export const KEPT = 'a put erases no write that its author never saw';
+export const UNDISTURBED = 'a put of a row that nobody has changed is applied';
+
+/** `truthOf` gives the commits of the other spaces, and `deeds` counts what the saves have met. */
+export function checkSaves(
+  truth: Truth, space: string, truthOf: (space: string) => Truth, deeds: Record<string, number>,
+): void {
+  const count = (deed: string): void => void (deeds[deed] = (deeds[deed] ?? 0) + 1);
+  const sheets = new Map<string, Sheet>();
+  /** The user whose change has brought each mark into its sheet. */
+  const owners = new Map<number, string | null>();
+  const isRetry = ({ of, body }: CommitEntry): boolean => (of === undefined ? body?.needs?.retries !== undefined
+    : truthOf(of.space).histories.flatMap((history) => history.get(updateKey(of.id)) ?? []).some(isRetry));
+
+  for (const entry of truth.entries) {
+    const { csn, body, outcome, effects } = entry;
+    if (outcome.kind === 'rejected' && outcome.code === 'changed-meanwhile') {
+      count('refused saves');
+      // reason: these are the arguments of `saveSheet`.
+      const asked = body?.name === 'saveSheet' && !isRetry(entry) ? body.args as Save | null : null;
+      if (asked && canonical(asked.saw) === canonical(sheets.get(keyText(asked.id)) ?? null)) {
+        throw new Violation(UNDISTURBED, `${space} ${csn} is refused, although ${asked.id} is as its author saw it`);
+      }
+    }
+    for (const { key, row } of effects.filter(({ table }) => table === 'sheet')) {
+      // reason: this is a row of that table, and no mutation deletes one.
+      const sheet = row as unknown as Sheet;
+      const before = sheets.get(key)?.marks ?? [];
+      sheets.set(key, sheet);
+      const erased = before.find((mark) => !sheet.marks.includes(mark) && owners.get(mark) !== sheet.by);
+      if (erased !== undefined && !isRetry(entry)) {
+        throw new Violation(KEPT, `${space} ${csn} by ${sheet.by} erases the mark ${erased} of ${owners.get(erased)} in ${sheet.id}`);
+      }
+      for (const mark of sheet.marks) if (!before.includes(mark)) owners.set(mark, sheet.by);
+      if (sheet.wasSaved && before.length > 0) count(entry.of ? 'saves in another space' : 'saves');
+    }
+  }
+}
