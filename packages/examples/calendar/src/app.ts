@@ -328,9 +328,10 @@ function cancel(tx: Tx<typeof tables>, id: string): void {
   for (const space of calendarsOf(was)) tx.in(space).engagement.delete(id);
   tellOfEnd(tx, was, guestsOf(was), 'cancelled');
   forgetMove(tx, id);
-  if (was.by !== tx.user) tx.cancelled.put({ ...was, cancelledBy: tx.user, cancelledAt: tx.now });
+  if (was.by !== tx.user)
+    tx.cancelled.put({ ...was, cancelledBy: tx.user, cancelledAt: tx.now }, { overwrite: true });
   if (textOf(tx.agenda, agendaIdOf(id)) !== undefined)
-    tx.formerAgenda.put({ id, title: was.title, cancelledAt: tx.now });
+    tx.formerAgenda.put({ id, title: was.title, cancelledAt: tx.now }, { overwrite: true });
 }
 
 /**
@@ -858,7 +859,9 @@ export const calendar = defineApp({
     keepPrivateWords: mutation({
       args: KeepPrivateWordsArgs,
       apply: (tx, { ids, ...words }) => {
-        for (const id of ids) tx.privateWords.put({ id, ...words, writtenAt: tx.now });
+        // Another update takes the words out of the team's calendar, so this one must not fail.
+        for (const id of ids)
+          tx.privateWords.put({ id, ...words, writtenAt: tx.now }, { overwrite: true });
       },
     }),
 

@@ -23,6 +23,9 @@ function factsOf(tx: Writing, booking: Booking): Omit<News, 'id' | 'kind' | 'fro
   return { bookingId, title, ...series, slot: placeOf(tx, booking), by: tx.user, at: tx.now };
 }
 
+/** News replaces older news about the same booking, whoever has caused that. */
+const LATEST_WINS = { overwrite: true };
+
 /** After several moves, the news keeps the first place, because the guest knows that one. */
 export function tellOfMove(tx: Writing, was: Booking, booking: Booking): void {
   if (isSameSlot(was, booking)) return;
@@ -41,14 +44,16 @@ export function tellOfEnd(
   tx: Writing, was: Booking, guests: readonly string[], kind: 'cancelled' | 'uninvited',
 ): void {
   for (const guest of guests) {
+    const { news } = tx.in(calendarOf(guest));
     if (guest === tx.user) forgetNews(tx, was.id, guest);
-    else tx.in(calendarOf(guest)).news.put({ id: guestKey(was.id), kind, ...factsOf(tx, was) });
+    else news.put({ id: guestKey(was.id), kind, ...factsOf(tx, was) }, LATEST_WINS);
   }
 }
 
 export function tellOfDecline(tx: Writing, booking: Booking, guest: string): void {
   const id = declineKey(booking.id, guest);
-  tx.in(calendarOf(booking.by)).news.put({ id, kind: 'declined', ...factsOf(tx, booking) });
+  const { news } = tx.in(calendarOf(booking.by));
+  news.put({ id, kind: 'declined', ...factsOf(tx, booking) }, LATEST_WINS);
 }
 
 /** Tells the old and the new organiser, except for the one who has handed the booking over. */
@@ -57,7 +62,7 @@ export function tellOfHandOver(tx: Writing, was: Booking, taker: string): void {
   for (const person of [was.by, taker]) {
     const { handOver } = tx.in(calendarOf(person));
     if (person !== tx.user)
-      handOver.put({ id, kind: 'handed', ...factsOf(tx, was), giver: was.by, taker });
+      handOver.put({ id, kind: 'handed', ...factsOf(tx, was), giver: was.by, taker }, LATEST_WINS);
     else if (handOver.has(id)) handOver.delete(id);
   }
 }

@@ -37,7 +37,8 @@ export function reviseRoom(tx: Writing, id: string): void {
 export function keepRevision(tx: Writing, was: Booking): void {
   const old = tx.formerRevision.index('byAge').between([0], [Math.max(tx.now - KEPT_MS, 0)]);
   for (const each of old.limit(2).all()) tx.formerRevision.delete(each.id);
-  tx.formerRevision.put({ id: was.id, revision: sequenceOf(tx, was), cancelledAt: tx.now });
+  const former = { id: was.id, revision: sequenceOf(tx, was), cancelledAt: tx.now };
+  tx.formerRevision.put(former, { overwrite: true });
 }
 
 /** The revision with which a booking starts. It goes on counting if the id was cancelled before. */

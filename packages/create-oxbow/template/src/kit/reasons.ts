@@ -10,6 +10,7 @@ const REASONS: Record<string, string> = {
   'key-in-use': 'That has been added already.',
   'reference-missing': 'It belongs to something that is no longer there.',
   'still-referenced': 'It is still in use, so it cannot be deleted.',
+  'changed-meanwhile': 'Somebody else has changed it in the meantime.',
   'too-late': 'Somebody has changed the same thing since.',
   'text-missing': 'The text that you edited is no longer there.',
   'mutation-failed': 'The app ran into an error. You can try again once that is fixed.',

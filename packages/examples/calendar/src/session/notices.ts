@@ -145,6 +145,7 @@ const REASONS: Readonly<Record<string, string>> = {
   'room-taken': 'The room is taken at that time.',
   'people-busy': 'Someone has another meeting at that time.',
   'too-late': 'Someone has changed it since.',
+  'changed-meanwhile': 'Someone else has changed it in the meantime.',
   'room-booked': 'That room still has bookings.',
   'changed-since': 'It has been changed since.',
   'done-already': 'That has been done already.',

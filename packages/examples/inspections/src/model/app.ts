@@ -97,7 +97,8 @@ export const inspections = defineApp({
         if (site === undefined) return reject('no-such-site');
         tx.member.put({ ...member, invitedAt: tx.now });
         if (member.role !== 'manager') links.revokeAllOf(tx, member.user);
-        return tx.in(homeSpace(member.user)).mySite.put({ ...site, isKept: true });
+        const { mySite } = tx.in(homeSpace(member.user));
+        return mySite.put({ ...site, isKept: true }, { overwrite: true });
       },
     }),
     remove: mutation({

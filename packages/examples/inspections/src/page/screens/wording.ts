@@ -15,6 +15,7 @@ const REASONS: Record<string, string> = {
   'no-such-answer': 'Its answer was undone.',
   'note-too-long': 'The note has become too long.',
   'note-replaced': 'A colleague has replaced the note.',
+  'changed-meanwhile': 'A colleague has changed the same thing in the meantime.',
   'answers-missing': 'Some questions had no answer.',
 };
 
