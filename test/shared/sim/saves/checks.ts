@@ -35,7 +35,12 @@ export function checkSaves(
       }
     }
     for (const { key, row } of effects.filter(({ table }) => table === 'sheet')) {
-      // reason: this is a row of that table, and no mutation deletes one.
+      // Only an operator deletes sheets.
+      if (row === null) {
+        sheets.delete(key);
+        continue;
+      }
+      // reason: this is a row of that table.
       const sheet = row as unknown as Sheet;
       const before = sheets.get(key)?.marks ?? [];
       sheets.set(key, sheet);
