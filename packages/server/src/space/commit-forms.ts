@@ -5,6 +5,7 @@ import {
 } from '@oxbow/sdk/internal';
 import { BATCH_HEAD_CHARS } from '../log/limits.js';
 import { withKeyTime } from './ledger/call-keys.js';
+import type { Corrections } from './ledger/corrections.js';
 import { NO_EFFECTS, type Decision, type PartsElsewhere } from './decision.js';
 import { birthEffects } from './running/migrate.js';
 
@@ -25,13 +26,20 @@ const ID_ROWS_CHARS = 8 * 1024;
 
 const TOO_LARGE = new Error('too large');
 
+/** What an update does in other spaces, and what must be written if it is rejected instead. */
+interface Around {
+  readonly parts: readonly Draft[];
+  readonly elsewhere: PartsElsewhere | undefined;
+  readonly corrections: Corrections;
+}
+
 /**
  * Returns the commit, or a rejection in its place if the commit is too large for a message or
  * cannot be encoded. An update that writes to several spaces is also rejected if its commits are
  * together too large for a log entry.
  */
 export function fitting(
-  { entry, update }: Draft, app: AppDefinition, parts: readonly Draft[], elsewhere?: PartsElsewhere,
+  { entry, update }: Draft, app: AppDefinition, { parts, elsewhere, corrections }: Around,
 ): { readonly entry: CommitEntry; readonly chars: number; readonly isWhole: boolean } {
   try {
     const { length } = encodeEntry(entry);
@@ -44,10 +52,12 @@ export function fitting(
     if (chars > protocolLimits.entryCharsMax) throw TOO_LARGE;
     return { entry, chars: length, isWhole: true };
   } catch {
-    const small = copyCommit(withoutArgs(entry, update), {
+    const rejection: Pick<CommitEntry, 'outcome' | 'effects'> = {
       outcome: { kind: 'rejected', code: 'limit-exceeded' },
       effects: entry.csn === 1 ? birthEffects(app) : NO_EFFECTS,
-    });
+    };
+    const corrected = corrections.addTo(rejection, update, entry.user);
+    const small = copyCommit(withoutArgs(entry, update), corrected);
     return { entry: small, chars: encodeEntry(small).length, isWhole: false };
   }
 }

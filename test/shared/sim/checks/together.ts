@@ -31,9 +31,9 @@ export function differenceIn(
   const tablesOf = (space: SpaceId): Tables => tables.get(space) ?? new Tables(app);
   all.sort((a, b) => a.entry.update.lamport - b.entry.update.lamport ||
     compare(a.entry.update.id.replica, b.entry.update.id.replica) || compare(a.space, b.space));
-  for (const { space, entry: { update, user, refusal, parsed } } of all) {
+  for (const { space, entry: { update, user, refusal, missed, parsed } } of all) {
     const done = execute(app, tablesOf(space), {
-      update, user, space, refusal, side: 'client', dev: false, others: new OtherSpaces({ home: space, rowsOf: tablesOf }),
+      update, user, space, refusal, missed, side: 'client', dev: false, others: new OtherSpaces({ home: space, rowsOf: tablesOf }),
       // The update may be hidden (features/peers/machine/space/rivals.ts).
       ...(parsed?.kind === 'unknown' && { parsed }),
     });

@@ -14,7 +14,7 @@ export function drawSave(
   const id = random.pick(SHEETS);
   const to = random.chance(0.7) ? home : random.pick(spaces);
   // reason: the swarm's names are those of spaces.
-  const shown = to === home ? layers.overlay : layers.neighbours?.overlayOf(to as SpaceId);
+  const shown = to === home ? layers.overlay : layers.neighbours?.layersOf(to as SpaceId)?.overlay;
   // reason: this is a row of that table.
   const saw = (shown?.top.row('sheet', keyText(id)) ?? null) as Sheet | null;
   const args: Save = { id, saw, by: user, isStamped: random.chance(0.3), wish: random.uint32() };

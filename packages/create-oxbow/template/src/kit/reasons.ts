@@ -8,6 +8,7 @@ const REASONS: Record<string, string> = {
   'space-deleted': 'The workspace was deleted.',
   'not-unique': 'That exists already.',
   'key-in-use': 'That has been added already.',
+  'row-not-inserted': 'It changes something that could not be added as you saw it.',
   'reference-missing': 'It belongs to something that is no longer there.',
   'still-referenced': 'It is still in use, so it cannot be deleted.',
   'changed-meanwhile': 'Somebody else has changed it in the meantime.',

@@ -156,10 +156,11 @@ const isUnheard = ({ arrival }: LogEntry): boolean => arrival === 0;
 
 /**
  * An update that was never sent loses its first id, by which later updates of other spaces name it
- * as their predecessor. They get its new id, or they would no longer wait for it.
+ * as their predecessor, or as the insert of a row that they edit. They get its new id, or they
+ * would no longer wait for it.
  */
 function renamePredecessors(moves: readonly Move[]): void {
-  const keyOf = (space: string, id: UpdateId, at: number): string =>
+  const keyOf = (space: string, id: UpdateId, at?: number): string =>
     `${updateKey(id)} ${at} ${space}`;
   const newIds = new Map<string, UpdateId>();
   for (const { space, unknown, nextId } of moves) {
@@ -168,14 +169,20 @@ function renamePredecessors(moves: readonly Move[]): void {
       const { id, at, formerly } = entry.update;
       if (!isUnheard(entry) || formerly !== undefined) return;
       newIds.set(keyOf(space, id, at), { replica, seq: seq + index });
+      newIds.set(keyOf(space, id), { replica, seq: seq + index });
     });
   }
-  for (const entry of moves.flatMap(({ unknown }) => unknown)) {
-    const { order } = entry.update;
-    if (order === undefined) continue;
-    const follows = order.follows.map((one) =>
-      ({ ...one, ...newIds.get(keyOf(one.space, one, one.at)) }));
-    entry.update = { ...entry.update, order: { ...order, follows } };
+  for (const { space, unknown } of moves) {
+    for (const entry of unknown) {
+      const { order } = entry.update;
+      if (order === undefined) continue;
+      const follows = order.follows.map((one) =>
+        ({ ...one, ...newIds.get(keyOf(one.space, one, one.at)) }));
+      // The reissue renames the inserts of its own space.
+      const edits = entry.update.edits?.map((one) =>
+        (one.space === space ? one : { ...one, ...newIds.get(keyOf(one.space, one)) }));
+      entry.update = { ...entry.update, order: { ...order, follows }, edits };
+    }
   }
 }
 

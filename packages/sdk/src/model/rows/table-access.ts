@@ -124,6 +124,7 @@ export class TableAccess {
     const key = keyOfRow(shape, row);
     if (mustBeNew && this.#part.row(key)) throw new KeyInUse(shape.name);
     checkIndexed(shape, row, () => this.#part.row(key));
+    if (mustBeNew) transaction.noteInsert(shape.name, key);
     return this.#part.write(key, row, units);
   }
 

@@ -14,6 +14,7 @@ import { BlindPuts } from './blind-puts.js';
 import { Chance } from './chance.js';
 import * as modelLimits from '../values/limits.js';
 import type { RangeRead, Reader, ReadSet } from './reader.js';
+import { rowHash } from './row-hash.js';
 import { SeenRows } from './seen-rows.js';
 import type { TableShape } from './table-shape.js';
 
@@ -21,6 +22,8 @@ import type { TableShape } from './table-shape.js';
 export interface Call {
   readonly update: Pick<Update, 'id' | 'at' | 'formerly'> & Partial<Pick<Update, 'name' | 'context'>>;
   readonly user: string | null;
+  /** The home of the update. */
+  readonly space?: string | undefined;
   readonly isBehind?: boolean | undefined;
   readonly dev?: boolean | undefined;
   /** See `Invocation`. */
@@ -87,6 +90,11 @@ export class Transaction {
    */
   isWatchingPuts = false;
   #blindPuts: BlindPuts | undefined;
+  /** The hashes of the rows that the execution has inserted in any space. Only the home has it. */
+  inserted: number[] | undefined;
+  /** False during `server.after`, whose rows no device has shown as pending. */
+  notesInserts = true;
+  readonly space: string;
   #seen: Map<TableShape, SeenRows> | undefined;
   #phase: Phase = 'reading';
   // How many steps were taken, at most `stepsMax` + 1.
@@ -102,7 +110,8 @@ export class Transaction {
   #scans: RangeSource[] | undefined;
   #chance: Chance | undefined;
 
-  constructor(reader: Reader, call: Call | undefined, home?: Transaction) {
+  constructor(reader: Reader, call: Call | undefined, home?: Transaction, space = call?.space) {
+    this.space = space ?? '';
     this.reader = reader;
     this.call = call;
     this.#home = home ?? this;
@@ -212,6 +221,14 @@ export class Transaction {
     else writes.push(write);
   }
 
+  noteInsert(table: string, key: KeyText): void {
+    const home = this.#home;
+    if (!home.notesInserts) return;
+    const row = rowHash(this.space, table, key);
+    if (home.inserted === undefined) home.inserted = [row];
+    else home.inserted.push(row);
+  }
+
   /** Adds the size of a write to the sum for the whole execution. Errors: `limit-exceeded`. */
   weighWrite(units: number): void {
     const home = this.#home;
@@ -267,6 +284,8 @@ export class Transaction {
     this.#blindPuts?.dropPuts();
     this.#seen = undefined;
     this.#units = 0;
+    this.inserted = undefined;
+    this.notesInserts = true;
   }
 
   effects(): readonly Effect[] {

@@ -18,6 +18,7 @@ import type {
 import { brokenConstraint } from './constraints.js';
 import type { BrokenConstraint, Execution, Invocation, NamedSpaces } from './execution.js';
 import { freezeValue } from '../values/freeze.js';
+import { refusalByMissed } from './inserted-rows.js';
 import * as modelLimits from '../values/limits.js';
 import { APPLIED } from './needs.js';
 import { parseArgs } from './parse-args.js';
@@ -92,7 +93,7 @@ function executeParsed(
   invocation: Invocation,
   { definition, args }: { readonly definition: MutationDefinition; readonly args: Value },
 ): Execution {
-  const { side, space = '', onThrown } = invocation;
+  const { side, space = '', onThrown, missed } = invocation;
   const transaction = new Transaction(reader, invocation);
   const rules = side === 'server' ? definition.server : undefined;
   // Only these rules get the claims and the server's time. If the other functions used them, a
@@ -112,13 +113,18 @@ function executeParsed(
   let outcome = outcomeOf(run, args);
   transaction.end();
   if (transaction.stoppedBy !== undefined) outcome = failed(transaction.stoppedBy);
+  if (missed?.length && outcome.kind !== 'rejected') {
+    outcome = refusalByMissed(transaction, others?.transactions.values() ?? [], missed) ?? outcome;
+  }
   const isRejected = outcome.kind === 'rejected';
+  const inserted = isRejected ? undefined : transaction.inserted;
   const effects = isRejected ? NO_EFFECTS : transaction.effects();
   const { steps, units } = transaction;
   const reads = transaction.reads();
   const blindPuts = isRejected ? undefined : transaction.blindPuts();
-  const { broken } = run;
-  const execution = { outcome, effects, reads, blindPuts, opaque: false, steps, units, broken };
+  const execution = {
+    outcome, effects, reads, blindPuts, inserted, opaque: false, steps, units, broken: run.broken,
+  };
   return others === undefined ? execution : { ...execution, ...others.result(isRejected) };
 }
 
@@ -248,6 +254,7 @@ function settle(run: Run, args: Value, outcome: Outcome, result: unknown): Outco
   mustHaveNoRejection(outcome === MERGED ? 'merge' : 'apply');
   if (run.server?.rules.after === undefined) return outcome;
   run.transaction.isWatchingPuts = false;
+  run.transaction.notesInserts = false;
   const last: unknown = run.server.rules.after(run.tx, args, run.server.context);
   if (last instanceof Rejection) return rejectedBy(last);
   mustBeDone(last);

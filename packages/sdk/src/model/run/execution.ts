@@ -46,6 +46,8 @@ export interface Execution {
   readonly reads: ReadSet;
   /** Those of the effects that are blind puts (rows/blind-puts.ts), if the invocation asks. */
   readonly blindPuts?: readonly Effect[] | undefined;
+  /** The `rowHash` of each row that `apply` or `merge` has inserted, in any space. */
+  readonly inserted?: readonly number[] | undefined;
   /** What the update did in other spaces. Undefined if its mutation uses only one space. */
   readonly parts?: ReadonlyMap<SpaceId, Part> | undefined;
   /**
@@ -59,7 +61,7 @@ export interface Execution {
    */
   readonly opaque: boolean;
   /** How many rows were read, written or scanned. Undefined if the mutation did not run. */
-  readonly steps?: number;
+  readonly steps?: number | undefined;
   /**
    * The size of all rows that were written, as `copyValue` measures it. Undefined if the mutation
    * did not run.
@@ -101,6 +103,11 @@ export interface Invocation {
    * (needs.ts). The mutation does not run then.
    */
   readonly refusal?: Outcome | undefined;
+  /**
+   * The hashes of the rows in `Update.edits` that their inserts haven't made. The update is
+   * rejected if it changes one of them (inserted-rows.ts).
+   */
+  readonly missed?: readonly number[] | undefined;
   /**
    * Gives the mutation access to other spaces. Pass a new object for each execution. Without it, a
    * mutation can use only the space in which it was called.

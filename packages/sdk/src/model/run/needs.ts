@@ -15,6 +15,7 @@ import { isSameOutcome } from '../../protocol/wire/returning.js';
 import type {
   CommitEntry, LedgerLine, Needs, Outcome, ReplicaId, UpdateId,
 } from '../../protocol/index.js';
+import { ROW_NOT_INSERTED } from './inserted-rows.js';
 
 /**
  * What has become of an update that another one needs. `stands`: it was not rejected. `refused`: it
@@ -29,8 +30,9 @@ const CODES = {
 } as const;
 export const APPLIED: Outcome = Object.freeze({ kind: 'applied' });
 
+/** True for the rejection of an undo that was made for another result than its update has got. */
 export const isOutdatedUndo = (outcome?: { kind: string; code?: string }): boolean =>
-  outcome?.code === CODES.changed;
+  outcome?.code === CODES.changed || outcome?.code === ROW_NOT_INSERTED;
 
 /** What the outcome of the update `id` means for another update, which has these `needs`. */
 export function standingWith(id: UpdateId, outcome: Outcome, needs?: Needs): Standing {

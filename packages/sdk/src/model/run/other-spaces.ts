@@ -53,7 +53,7 @@ export class OtherSpaces implements NamedSpaces {
       if (space === this.#open.home || this.transactions.has(space)) continue;
       const reader = this.#open.rowsOf(space);
       if (reader === undefined) missing.push(space);
-      else this.transactions.set(space, new Transaction(reader, home.call, home));
+      else this.transactions.set(space, new Transaction(reader, home.call, home, space));
     }
     const max = modelLimits.spacesTriedMax;
     if (this.transactions.size + missing.length > max) {

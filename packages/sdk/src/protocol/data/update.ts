@@ -213,6 +213,19 @@ export interface Order {
   readonly isOvertaken?: boolean | undefined;
 }
 
+/** A row that an update edits, with the first ID of the pending update that has inserted it. */
+export interface EditedRow extends UpdateId {
+  /** The home of that insert, which need not be the space of the row. */
+  readonly space: SpaceId;
+  /** The `rowHash` of the row. */
+  readonly row: number;
+  /**
+   * True if only a correction can show that the insert has made this row, for example because the
+   * row has got its key in a rebase.
+   */
+  readonly needsProof: boolean;
+}
+
 export interface Update {
   readonly id: UpdateId;
   readonly lamport: number;
@@ -248,6 +261,13 @@ export interface Update {
    * leave it out.
    */
   readonly order?: Order | undefined;
+  /**
+   * The hashes of the rows that the first run has inserted (model/run/inserted-rows.ts). Commits
+   * leave it out.
+   */
+  readonly inserts?: readonly number[] | undefined;
+  /** The rows of pending inserts that the update edits. Commits leave it out. */
+  readonly edits?: readonly EditedRow[] | undefined;
 }
 
 /**

@@ -13,8 +13,8 @@ import type { ReplicaId, UpdateId } from '../data/ids.js';
 import * as limits from '../data/limits.js';
 import type { PageRow } from './message.js';
 import type {
-  CommitEntry, Context, Effect, FormerPlace, LedgerLine, Mark, Needs, Order, Outcome, PlaceOfUpdate,
-  Predecessor, ReplacedRow, Row, Update, UpdateBody,
+  CommitEntry, Context, EditedRow, Effect, FormerPlace, LedgerLine, Mark, Needs, Order, Outcome,
+  PlaceOfUpdate, Predecessor, ReplacedRow, Row, Update, UpdateBody,
 } from '../data/update.js';
 import type { SeenUpdate } from '../data/seen-update.js';
 import { decodeValue, encodeValue, isPlain, valueFields } from '../data/value.js';
@@ -156,13 +156,37 @@ function remembered<T extends object>(
  * values are plain, one call of `JSON.stringify` does it, several times faster than joining parts.
  */
 export function updateText(update: Update): string {
-  const { id, lamport, order } = update;
+  const { id, lamport, order, inserts } = update;
+  const edits = update.edits?.map(editTuple);
   if (isPlain(update.args)) {
-    return JSON.stringify({ id: idOf(id), lamport, ...bodyOf(update), order });
+    return JSON.stringify({ id: idOf(id), lamport, ...bodyOf(update), order, inserts, edits });
   }
-  const rest = order === undefined ? '' : `,"order":${JSON.stringify(order)}`;
-  return `{"id":${idText(id)},"lamport":${lamport},${bodyFields(update)}${rest}}`;
+  const rest = JSON.stringify({ order, inserts, edits }).slice(1);
+  return `{"id":${idText(id)},"lamport":${lamport},${bodyFields(update)}` +
+    `${rest === '}' ? '' : ','}${rest}`;
 }
+
+/** One update may edit thousands of rows, so it names a replica and a space only once. */
+function editTuple(edit: EditedRow, index: number, all: readonly EditedRow[]): unknown[] {
+  const { seq, row, needsProof, replica, space } = edit;
+  const isSame = all[index - 1]?.replica === replica && all[index - 1]?.space === space;
+  return [seq, row, Number(needsProof), ...isSame ? [] : [replica, space]];
+}
+
+function readEdits(value: unknown): EditedRow[] {
+  let last: EditedRow | undefined;
+  return list(value, 'edits', limits.updateCharsMax, (one) => {
+    const parts = list(one, '', 5, (part) => part);
+    const [seq, row, flag, replica = last?.replica, space = last?.space] = parts;
+    return last = {
+      ...idIn({ replica, seq }), space: spaceId(space, 'space'), row: integer(row, 'row'),
+      needsProof: flag === 1,
+    };
+  });
+}
+
+const readInserts = (value: unknown): number[] =>
+  list(value, 'inserts', limits.updateCharsMax, (row) => integer(row, ''));
 
 /**
  * Makes the text of a commit with its update. A server sends some clients commits without the
@@ -257,6 +281,8 @@ export function readUpdate(value: unknown): Update {
     lamport: integer(fields.lamport, 'lamport', 1, limits.lamportMax),
     ...readBody(fields),
     ...(fields.order !== undefined && { order: readOrder(fields.order) }),
+    ...(fields.inserts !== undefined && { inserts: readInserts(fields.inserts) }),
+    ...(fields.edits !== undefined && { edits: readEdits(fields.edits) }),
   };
 }
 

@@ -9,7 +9,8 @@ import { awaitedMax } from '../../protocol/data/limits.js';
 import { explain } from '../../protocol/data/explain.js';
 import { byReplica, highest, invariant, isTabOf, realHistory, updateKey } from '../../protocol/index.js';
 import type {
-  CommitEntry, Context, FormerPlace, Needs, ReplicaId, SpaceId, Update, UpdateId, VersionVector,
+  CommitEntry, Context, EditedRow, FormerPlace, Needs, ReplicaId, SpaceId, Update, UpdateId,
+  VersionVector,
 } from '../../protocol/index.js';
 import type { ReplicaChanges, SpaceHead } from '../disk/changes.js';
 import type { LamportClock } from '../log/lamport-clock.js';
@@ -37,6 +38,7 @@ interface Issuer {
   nextSeq: number;
   knownSeq(replica: ReplicaId): number;
   settledSeq(replica: ReplicaId): number;
+  isCommitted(id: UpdateId): boolean;
   hideCommitted(csn: number): void;
 }
 
@@ -156,6 +158,8 @@ export function reissued(
   const seen = seenBy(entries, state.ids);
   // An update that was never sent gets another first id, which its undo must name.
   const origins = new Map<string, Needs['undone']>();
+  // The first ids of the inserts among these updates, by the first ids that they had until now.
+  const inserters = new Map<string, UpdateId>();
   return entries.map((old, index) => {
     let context = contextAfter(old.update, state, rests.get(old), seen[index]);
     const formerly = isUnheard(old) ? old.update.formerly : old.firstId;
@@ -166,7 +170,8 @@ export function reissued(
     const undone = needs?.undoes && origins.get(updateKey(needs.undoes));
     const update = withUnknownNamed(state, {
       id: { replica: state.ids.replica, seq: state.nextSeq }, lamport: state.nextLamport,
-      context, name, version, args, at, app, formerly, order,
+      context, name, version, args, at, app, formerly, order, inserts: old.update.inserts,
+      edits: old.update.edits?.map((edit) => editAfter(edit, inserters, state)),
       needs: needs
         && withLostUndone(needsAfter(undone ? { ...needs, undone } : needs, newIds), state),
     });
@@ -179,6 +184,7 @@ export function reissued(
     state.ids.noteReissued(entry, old.update.id);
     owner.changes.updateAdded({ update });
     newIds.set(updateKey(old.update.id), update.id);
+    if (update.inserts) inserters.set(updateKey(old.firstId), entry.firstId);
     if (isUnheard(old)) origins.set(updateKey(old.update.id), originOf(entry));
     return entry;
   });
@@ -249,6 +255,16 @@ export function dated(
     context = { ...context, histories: { [space]: realHistory(history), ...context.histories } };
   }
   return { ...update, context: { ...context, dates: { [space]: at, ...context.dates } } };
+}
+
+/** A restore may have lost the insert of an edited row, which the server could not always tell. */
+function editAfter(
+  edit: EditedRow, inserters: ReadonlyMap<string, UpdateId>, state: Issuer,
+): EditedRow {
+  if (edit.space !== state.space) return edit;
+  const firstId = inserters.get(updateKey(edit));
+  const isThere = firstId ?? state.layers.log.withFirstId(edit)[0] ?? state.isCommitted(edit);
+  return isThere ? { ...edit, ...firstId } : { ...edit, needsProof: true };
 }
 
 /** A needed update whose outcome is unknown may have lost its number to the update of a copy. */

@@ -11,6 +11,7 @@ import type {
   CommitEntry, Delays, Effect, Outcome, Row, Sending, SpaceId, Update, UpdateId,
 } from '../../protocol/index.js';
 import type { LogEntry, TentativeLog } from './log.js';
+import { missedRowsOf } from './missed-rows.js';
 import type { Overlay } from './overlay.js';
 import type { Runner } from './runner.js';
 import type { Touches } from './touch.js';
@@ -31,6 +32,8 @@ export interface Layers {
    * the update that depends on it.
    */
   standingOf(id: UpdateId, neededBy?: LogEntry): Standing;
+  /** True if the update with this first id is committed, as far as this replica can tell. */
+  hasRun(firstId: UpdateId): boolean;
   /** Set if the app has mutations that write to several spaces. */
   readonly neighbours: Neighbours | undefined;
   /** Set while the inspector shows which updates run again, and why. */
@@ -90,8 +93,8 @@ export interface Neighbours {
   begin(layers: Layers): Batch;
   /** The rows of other spaces for an update that comes last in all of them. */
   onTop(layers: Layers): NamedSpaces;
-  /** The pending rows of another space, on top of its committed ones. Undefined if it is closed. */
-  overlayOf(space: SpaceId): Overlay | undefined;
+  /** The rows and pending updates of another space. Undefined if it is closed. */
+  layersOf(space: SpaceId): Layers | undefined;
   /**
    * Runs a new update. It must come last in all spaces that it writes to, so it may get a higher
    * Lamport counter.
@@ -136,9 +139,10 @@ export const refusalOf = (
 
 /**
  * True if the update must run again whatever it has read: it is stale, or an update that it depends
- * on was refused since its last run, or is no longer refused.
+ * on was refused since its last run, is no longer refused, or has inserted other rows.
  */
 export const isDue = (layers: Layers, entry: LogEntry): boolean => entry.stale
+  || (entry.update.edits !== undefined && !sameValue(missedRowsOf(layers, entry), entry.missed))
   || (entry.update.needs !== undefined && !sameValue(refusalOf(layers, entry), entry.refusal));
 
 /**
@@ -158,6 +162,7 @@ export function run(
 ): Execution {
   layers.log.reruns += 1;
   entry.refusal = refusalOf(layers, entry);
+  entry.missed = missedRowsOf(layers, entry);
   return layers.runner.run(entry, reader, others);
 }
 
@@ -170,10 +175,13 @@ export function lay(layers: Layers, entry: LogEntry, above: Touches, rerun: Exec
   const before = entry.execution;
   const effects = rerun.effects.map((effect) => {
     const { table, key } = effect;
-    const written = overlay.written(table, key)?.writtenBy(entry);
+    const versions = overlay.written(table, key);
+    const written = versions?.writtenBy(entry);
     const below = overlay.rowBelow(table, key, entry.rank, above.get(table, key)?.base);
     const row = steadyRow(effect.row, written, below);
     const laid = withRow(effect, row);
+    // Even a run that writes the same row may now insert it instead of updating it.
+    if (versions) versions.known = undefined;
     if (row !== written) {
       const touch = above.touch(table, key);
       overlay.put(laid, entry);

@@ -54,6 +54,8 @@ export class LogEntry {
    * True if this entry only shows what an update of another space does in this one (joint-log.ts).
    */
   readonly isPart: boolean = false;
+  /** Only such a part has it: the space in which the update was made. */
+  declare readonly home?: SpaceId;
   /** Position in the log. When the update runs, it sees the updates with a lower rank. */
   rank = 0;
   /**
@@ -95,6 +97,8 @@ export class LogEntry {
    * refused one or `repeats` a commit.
    */
   refusal: Outcome | undefined;
+  /** The rows that the latest run was not allowed to change (missed-rows.ts). */
+  missed: readonly number[] | undefined;
   /** Set if the update is already committed under another id, so that it must change no row. */
   repeats: Pick<CommitEntry, 'id' | 'outcome'> | undefined;
   /** Earlier own updates that touched the same data and were refused by the server. */

@@ -6,8 +6,8 @@ import {
   execute, migrateArgs, NO_EFFECTS, observe, parseArgs,
 } from '../../model/index.js';
 import type {
-  AppDefinition, Done, Execution, Inverse, NamedSpaces, Observed, ParsedArgs, Reader, ReadTx,
-  TxCore,
+  AppDefinition, Done, Execution, Inverse, Invocation, NamedSpaces, Observed, ParsedArgs, Reader,
+  ReadTx, TxCore,
 } from '../../model/index.js';
 import { findInverse } from '../../model/run/inverse.js';
 import { unwatched } from '../../model/run/watched-globals.js';
@@ -54,7 +54,7 @@ export interface RunnerConfig<A extends AppDefinition> {
 export class Runner<A extends AppDefinition = AppDefinition> {
   readonly app: A;
   readonly dev: boolean;
-  readonly #space: string | undefined;
+  readonly space: string | undefined;
   readonly #migrations: Pick<RowMigrations, 'isBehind'>;
   readonly #report: RunnerConfig<A>['report'];
   /** For each topic of `#threw`, the time of the last update whose error was reported. */
@@ -63,7 +63,7 @@ export class Runner<A extends AppDefinition = AppDefinition> {
   constructor({ app, space, dev, migrations, report }: RunnerConfig<A>) {
     this.#report = report;
     this.app = app;
-    this.#space = space;
+    this.space = space;
     this.dev = dev;
     this.#migrations = migrations;
   }
@@ -106,10 +106,10 @@ export class Runner<A extends AppDefinition = AppDefinition> {
 
   /** `others` is for mutations over several spaces, and `findsBlindPuts` for a first run. */
   run(
-    entry: Pick<LogEntry, 'update' | 'user' | 'refusal' | 'parsed'>, reader: Reader,
-    others?: NamedSpaces, findsBlindPuts = false,
+    entry: Pick<LogEntry, 'update' | 'user' | 'refusal' | 'parsed'> & Pick<Invocation, 'missed'>,
+    reader: Reader, others?: NamedSpaces, findsBlindPuts = false,
   ): Execution {
-    const { update, user } = entry;
+    const { update, user, missed } = entry;
     const refusal = entry.refusal ?? (update.context.sawFailedRow ? ON_FAILED_ROW : undefined);
     const parsed = (entry.parsed ??= this.parse(update));
     const { dev } = this;
@@ -118,8 +118,8 @@ export class Runner<A extends AppDefinition = AppDefinition> {
     isRunning = true;
     try {
       const execution = execute(this.app, reader, {
-        update, user, side: 'client', dev, parsed, refusal, isBehind, others, findsBlindPuts,
-        space: this.#space, onThrown: (cause) => this.#threw(update, cause),
+        update, user, side: 'client', dev, parsed, refusal, missed, isBehind, others,
+        findsBlindPuts, space: this.space, onThrown: (cause) => this.#threw(update, cause),
       });
       if (fitsEntry(update, user, execution)) return execution;
       return { ...execution, outcome: TOO_LARGE, effects: NO_EFFECTS };
@@ -142,7 +142,7 @@ export class Runner<A extends AppDefinition = AppDefinition> {
 
   /** Undefined if the update has nothing to undo. Errors: `bad-inverse`, `undo-unknown`. */
   inverse({ parsed }: LogEntry, deed: Omit<Done, 'parsed'>): Inverse | undefined {
-    return findInverse(this.app, { ...deed, parsed, space: this.#space ?? '' });
+    return findInverse(this.app, { ...deed, parsed, space: this.space ?? '' });
   }
 
   /** Never throws: an error of `fn` is in the result. */

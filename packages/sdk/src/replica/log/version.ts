@@ -15,6 +15,11 @@ export interface Version {
   readonly row: Row | null;
 }
 
+interface KnownInserters {
+  readonly upTo: LogEntry | undefined;
+  readonly inserters: readonly LogEntry[];
+}
+
 /**
  * One row with all versions that uncommitted updates have written. Most rows have one version, and
  * most readers want the newest, so the newest is stored in the object itself. The object is changed
@@ -25,6 +30,8 @@ export class TentativeRow {
   /** The update that wrote the newest version. Undefined if no version is left. */
   entry: LogEntry | undefined;
   row: Row | null;
+  /** What edited-rows.ts has found in the versions up to that of `upTo`, until they change. */
+  known: KnownInserters | undefined;
   /** All versions but the newest, in the order of the log. */
   #older: Versions | undefined;
 
@@ -78,6 +85,7 @@ export class TentativeRow {
 
   /** Removes the version of that update. Returns false if there is none. */
   remove(entry: LogEntry): boolean {
+    this.known = undefined;
     if (this.entry === entry) {
       const next = this.#older?.writable.pop();
       this.entry = next?.entry;

@@ -38,7 +38,7 @@ export function noteReplacedRows(
   };
   add(home, layers.overlay, run.blindPuts);
   for (const [space, { blindPuts }] of run.parts ?? []) {
-    add(space, layers.neighbours?.overlayOf(space), blindPuts);
+    add(space, layers.neighbours?.layersOf(space)?.overlay, blindPuts);
   }
   if (replaced.length > 0) entry.update = { ...update, context: { ...update.context, replaced } };
 }

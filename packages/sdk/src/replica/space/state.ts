@@ -4,7 +4,7 @@
  * of it.
  */
 import { isAboutForm } from '../../model/define/form.js';
-import { OUTCOME_TABLE, outcomeIn, Refusals, Tables } from '../../model/index.js';
+import { OUTCOME_TABLE, outcomeIn, Refusals, reissuedSeqIn, Tables } from '../../model/index.js';
 import { APPLIED, standingWith } from '../../model/run/needs.js';
 import { indexesOf } from '../../model/rows/tables.js';
 import { isDroppedHistory, OxbowError, updateKey } from '../../protocol/index.js';
@@ -188,6 +188,7 @@ export class SpaceState<A extends AppDefinition> implements Holding {
       base: this.#tablesOf(stored?.tables ?? []),
       overlay: new Overlay(app, () => this.layers.base),
       standingOf: (id, neededBy) => this.#standingOf(id, neededBy),
+      hasRun: (id) => id.seq <= reissuedSeqIn(this.layers.base, id.replica) || this.isCommitted(id),
       neighbours,
     };
     this.kept.unreturning = head?.unreturning;
@@ -395,7 +396,7 @@ export class SpaceState<A extends AppDefinition> implements Holding {
     if (held && !isAnother) return standingWith(id, held.execution.outcome, needs);
     const standing = this.refusals.standingOf(id, needs);
     // An imported undo may be here before its update, whose outcome is then still open.
-    if (standing === 'changed' && !this.#isCommitted(id)) return 'stands';
+    if (standing === 'changed' && !this.isCommitted(id)) return 'stands';
     if (standing !== 'unknown' || !neededBy) return standing;
     if (!neededBy.own || !needs?.undoes) {
       return held ? standing : this.#standingByRows(id, neededBy.update);
@@ -406,7 +407,7 @@ export class SpaceState<A extends AppDefinition> implements Holding {
   }
 
   /** True if a commit has settled this id, or the update that had it before a reissue. */
-  #isCommitted(id: UpdateId): boolean {
+  isCommitted(id: UpdateId): boolean {
     return id.seq <= this.settledSeq(id.replica) || this.ids.moved.has(updateKey(id))
       || keptCommitsWith(id, this).length > 0;
   }

@@ -15,6 +15,7 @@ import { explain } from '../../protocol/data/explain.js';
 import type { Effect, Needs, Row, Update, UpdateId, Value } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
 import { builtOn, needsOf, type Undone } from './built-on.js';
+import { withEditedRows } from './edited-rows.js';
 import { withNeededNamed } from '../identity/naming.js';
 import { dated } from '../identity/reissue.js';
 import { LogEntry } from '../log/log.js';
@@ -70,6 +71,7 @@ export function firstRun<A extends AppDefinition>(
     if (undoes === undefined) dropStrippedArgs(layers, entry, execution);
     noteNeeds(layers, entry, execution, undoes);
     noteReplacedRows(state.space, layers, entry, execution);
+    noteRows(state, entry, execution);
     return { entry, execution, maySeenBeCut };
   });
 }
@@ -146,6 +148,19 @@ function noteNeeds(
   entry.update = withNeededNamed(entry.update, ofOthers);
 }
 
+/** Writes into a new update which rows it has inserted, and whose inserted rows it edits. */
+function noteRows<A extends AppDefinition>(
+  state: SpaceState<A>, entry: LogEntry, run: Execution,
+): void {
+  const { inserts, edits } = entry.update = withEditedRows(entry.update, run, state);
+  if (edits) entry.missed = NONE_MISSED;
+  if ((inserts?.length ?? 0) + (edits?.length ?? 0) > ROWS_SURELY_FIT) mustFit(entry.update);
+}
+
+const NONE_MISSED: readonly number[] = [];
+/** The envelope of an update has room to name this many rows. */
+const ROWS_SURELY_FIT = 32;
+
 /**
  * Removes what the schema has stripped from the arguments of a new update. A value stays if a row
  * that the update overwrites has it already: a page may save a row with a field of a newer release,
@@ -168,7 +183,7 @@ function rowsOverwrittenBy({ effects, parts }: Execution, { overlay, neighbours 
   const rowsIn = (reader: Reader | undefined, written: readonly Effect[]): Row[] =>
     written.map(({ table, key }) => reader?.row(table, key)).filter((row) => row !== undefined);
   const elsewhere = [...parts ?? []]
-    .flatMap(([space, part]) => rowsIn(neighbours?.overlayOf(space)?.top, part.effects));
+    .flatMap(([space, part]) => rowsIn(neighbours?.layersOf(space)?.overlay.top, part.effects));
   return [...rowsIn(overlay.top, effects), ...elsewhere];
 }
 

@@ -15,7 +15,8 @@
  * 4. Vector. The released updates of a replica are its first ones, and the vector names the last of
  *    them. Exactly these are offered to others, in sequence, unless they wait for new IDs.
  * 5. Overlay. Every update has run, and the overlay has one version for each of its effects, in the
- *    order of the log, and no other version. A rejected update has no effects.
+ *    order of the log, and no other version. A rejected update has no effects, and no update
+ *    has run without looking whether the inserts of its rows have made them.
  * 6. Receipts. The receipt of an update in the log shows its ID, stage and outcome, and its stage
  *    never goes back. Once it says `committed`, it has the outcome of the commit.
  * 7. Commits. The recent commits end at the head, the ledger includes each of them, and none of
@@ -260,6 +261,9 @@ class Checker<A extends AppDefinition> {
       if (entry.stale && entry.isDecided !== true) this.#fail('overlay', entry, 'has yet to run');
       if (outcome.kind === 'rejected' && effects.length > 0) {
         this.#fail('overlay', entry, 'is rejected, but has effects');
+      }
+      if (!entry.isPart && !entry.stale && entry.update.edits && !entry.missed) {
+        this.#fail('overlay', entry, 'has run without looking at the inserts of its rows');
       }
       for (const { table, key, row } of effects) {
         this.#tables.add(table);

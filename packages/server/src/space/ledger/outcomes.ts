@@ -27,6 +27,7 @@ import type { KeptCommit } from '../store/state-store.js';
 import { authorOfOrdinary, decodeKept, ifReadable, isDecoded } from '../store/stored-commits.js';
 import { SERVER_REPLICA } from '../running/migrate.js';
 import type { Write } from './writes.js';
+import { correctionKeyIn, forgetting } from './corrections.js';
 import { FirstIds, hasFirstIdIn, isAboutFirstId } from './first-ids.js';
 import { erasureIn, type Deletion } from '../store/erasure.js';
 
@@ -42,6 +43,8 @@ export const OUTCOMES = '.outcomes';
 const ROW_CHARS_MAX = 2 * 1024;
 /** How many rows one commit may write or delete. */
 const ROWS_MAX = 500;
+/** Each commit may write a correction, so the usual commits of outcomes can't delete them all. */
+const SEEN_MAX = 8 * ROWS_MAX;
 
 /**
  * The table has all results that their authors may not know, of the commits after `since` up to
@@ -202,7 +205,7 @@ export class Outcomes {
    */
   get isDue(): boolean {
     const { keptEntriesMax, keptCharsMax } = this.#bounds;
-    return this.#hasUrgentRow
+    return this.#hasUrgentRow || this.#seen.size > SEEN_MAX
       || this.#entries * 2 >= keptEntriesMax || this.#chars * 4 >= keptCharsMax;
   }
 
@@ -223,6 +226,8 @@ export class Outcomes {
       this.#raise(reissuedKey(body.formerly.replica), 'seq', body.formerly.seq, csn);
     }
     this.firstIds.note(entry);
+    const key = correctionKeyIn(entry);
+    if (key !== undefined) this.#add(id.replica, { csn, key, effect: undefined });
     // This update may have been imported from a file, and its author may have lost it and used the
     // same id for another update. The time in the row tells which of the two it is about.
     const madeAt = body?.rescued === true || rerun?.isFromPeer === true ? body?.at : undefined;
@@ -308,12 +313,15 @@ export class Outcomes {
       this.#unwritten.delete(unseen);
       this.#unwrittenMaxima.delete(unseen.key);
     }
+    const deleted: KeyText[] = [];
     for (const key of this.#seen) {
       if (effects.length === ROWS_MAX || room <= 0) break;
       effects.push({ table: OUTCOME_TABLE, key, row: null });
       room -= key.length;
       this.#seen.delete(key);
+      deleted.push(key);
     }
+    effects.push(...forgetting(deleted, this.#tables, csn));
     // One commit can have two rows, of which only the first was taken.
     const [next] = this.#unwritten;
     this.#coverage = { ...this.#coverage, through: next === undefined ? csn : next.csn - 1 };
@@ -351,8 +359,8 @@ export class Outcomes {
     const unseen = this.#unseen.get(replica);
     if (unseen?.[0] === undefined || unseen[0].csn > csn) return;
     const later = unseen.filter((one) => one.csn > csn);
-    for (const one of unseen.slice(0, unseen.length - later.length)) {
-      if (!this.#unwritten.delete(one)) this.#seen.add(one.key);
+    for (const one of unseen) {
+      if (one.csn <= csn && !this.#unwritten.delete(one)) this.#seen.add(one.key);
     }
     if (later.length > 0) this.#unseen.set(replica, later);
     else this.#unseen.delete(replica);

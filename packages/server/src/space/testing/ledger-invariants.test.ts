@@ -41,6 +41,8 @@ describe('the assertions of a ledger fail', () => {
       Object.assign(newest, { outcome: { kind: 'rejected', code: 'late' } })],
     ['an update has run although it needs a rejected one', 'needs', (_, { body = {} }) =>
       Object.assign(body, { needs: { policy: 'reject', seqs: { r1: [2] } } })],
+    ['a rejected insert has no correction', 'corrections', (_, newest) =>
+      Object.assign(newest, { outcome: { kind: 'rejected', code: 'late' }, effects: [], body: { ...newest.body, inserts: [1] } })],
     ['a covered rejection has no row', 'outcomes', (actor) => {
       const written = actor.coverCommits(10).flatMap(({ entry }) => entry.effects);
       const rejections = written.filter(({ row }) => row?.['kind'] === 'rejected');

@@ -18,13 +18,15 @@
  *    outcome than the one for which it was made.
  * 7. Outcomes. Once the coverage includes a commit that was not simply applied, a row has its
  *    outcome, until a later update shows that the author has seen it.
+ * 8. Corrections. If a rejected update has shown its author inserted rows, its own commit writes a
+ *    correction that lists none, unless it is an undo or was reissued.
  *
  * The checks must only read, or a seed would take another course with them. Reading stored commits
  * fills caches and finds damage, so the checks know only the commits that they have seen in flight.
  */
 import {
-  COVERAGE_KEY, neededBy, OUTCOME_TABLE, outcomeIn, standingWith, updateKey, type CommitEntry,
-  type LedgerLine, type Outcome, type ReplicaId,
+  correctionKey, COVERAGE_KEY, neededBy, OUTCOME_TABLE, outcomeIn, standingWith, updateKey,
+  type CommitEntry, type LedgerLine, type Outcome, type ReplicaId, type Update,
 } from '@oxbow/sdk/internal';
 import type { SpaceActor } from '../actor.js';
 import { ANY_USER } from '../store/erasure.js';
@@ -37,6 +39,7 @@ export const LEDGER_INVARIANTS = {
   effects: 'ledger invariant 5 (effects)',
   needs: 'ledger invariant 6 (needs)',
   outcomes: 'ledger invariant 7 (outcomes)',
+  corrections: 'ledger invariant 8 (corrections)',
 } as const;
 
 /** In a larger ledger, a turn checks only the lines of its commits, to avoid quadratic time. */
@@ -134,6 +137,7 @@ class Checker {
     if (this.#insides.ledger.isAnothers(id.replica, user)) {
       this.#fail('owners', `${updateKey(id)} is committed for ${user}, who does not own its replica`);
     }
+    this.#checkCorrection(entry);
     if (!changesAppRows(entry)) return;
     if (outcome.kind === 'rejected') this.#fail('effects', `${updateKey(id)} is rejected, but changes rows`);
     for (const needed of body?.needs ? neededBy(body.needs) : []) {
@@ -141,6 +145,15 @@ class Checker {
       if (its === undefined || standingWith(needed, its, body?.needs) === 'stands') continue;
       this.#fail('needs', `${updateKey(id)} changes rows, although ${updateKey(needed)} is ${its.kind}`);
     }
+  }
+
+  #checkCorrection({ id, outcome, effects, body }: CommitEntry): void {
+    // A commit in flight still has the whole update as its body.
+    const { inserts = [], formerly, needs }: Partial<Update> = body ?? {};
+    if (outcome.kind !== 'rejected' || inserts.length === 0 || (formerly ?? needs?.undoes)) return;
+    const made = effects.find(({ key }) => key === correctionKey(updateKey(id)))?.row?.['made'];
+    if (Array.isArray(made) && made.length === 0) return;
+    this.#fail('corrections', `${updateKey(id)} is rejected, but has made ${JSON.stringify(made)}`);
   }
 
   #note({ id, csn, outcome, body }: CommitEntry): void {

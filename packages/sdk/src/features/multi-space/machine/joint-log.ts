@@ -68,8 +68,7 @@ export class PartEntry extends LogEntry {
   override readonly isPart = true;
   /** The update in the log of the space in which it was made. */
   readonly whole: LogEntry;
-  /** The space in which the update was made. */
-  readonly home: SpaceId;
+  override readonly home: SpaceId;
   /**
    * Set when the update is committed: the number of the commit that will bring its rows to this
    * space. Until then this entry stays as it is.

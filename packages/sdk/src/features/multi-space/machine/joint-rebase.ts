@@ -238,7 +238,7 @@ export class JointRebase extends Rebase {
     return new OtherSpaces({ home, rowsOf });
   }
 
-  #layParts(whole: LogEntry, { outcome, opaque, parts }: Execution): void {
+  #layParts(whole: LogEntry, { outcome, opaque, inserted, parts }: Execution): void {
     if (parts === undefined && whole.partsIn === undefined) return;
     const partsIn = new Set<SpaceId>();
     for (const [space, { effects, reads }] of parts ?? []) {
@@ -246,7 +246,7 @@ export class JointRebase extends Rebase {
       const lane = part && this.#reach(space, part);
       if (part === undefined || lane === undefined) continue;
       partsIn.add(space);
-      lay(lane.layers, part, lane.above, { outcome, opaque, effects, reads });
+      lay(lane.layers, part, lane.above, { outcome, opaque, effects, reads, inserted });
     }
     for (const space of whole.partsIn ?? []) {
       const part = partsIn.has(space) ? undefined : this.#find(space)?.joint.log.partOf(whole);

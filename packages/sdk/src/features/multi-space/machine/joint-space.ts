@@ -18,7 +18,7 @@ import type { Batch, ChangeLog, Layers, Neighbours } from '../../../replica/log/
 import { JointLog, noRows, PartEntry, type Joint, type Neighbour } from './joint-log.js';
 import { JointRebase } from './joint-rebase.js';
 import type { LogEntry } from '../../../replica/log/log.js';
-import { rowsAt, type Overlay } from '../../../replica/log/overlay.js';
+import { rowsAt } from '../../../replica/log/overlay.js';
 
 /** Keeps the updates of this device in their order across spaces. All spaces share it. */
 export interface AuthorOrder {
@@ -51,12 +51,12 @@ export class JointSpace implements Neighbours, Joint {
   }
 
   onTop({ runner: { app } }: Layers): OtherSpaces {
-    const rowsOf = (space: SpaceId) => this.overlayOf(space)?.top ?? noRows(app);
+    const rowsOf = (space: SpaceId) => this.layersOf(space)?.overlay.top ?? noRows(app);
     return new OtherSpaces({ home: this.space, rowsOf });
   }
 
-  overlayOf(space: SpaceId): Overlay | undefined {
-    return this.find(space)?.layers.overlay;
+  layersOf(space: SpaceId): Layers | undefined {
+    return this.find(space)?.layers;
   }
 
   run(layers: Layers, entry: LogEntry): Execution {
@@ -87,7 +87,7 @@ export class JointSpace implements Neighbours, Joint {
     return run;
   }
 
-  layOnTop(whole: LogEntry, { outcome, opaque, parts }: Execution): void {
+  layOnTop(whole: LogEntry, { outcome, opaque, inserted, parts }: Execution): void {
     const partsIn = new Set<SpaceId>();
     for (const [space, { effects, reads }] of parts ?? []) {
       const neighbour = this.find(space);
@@ -100,7 +100,7 @@ export class JointSpace implements Neighbours, Joint {
       const changes = effects.map((effect) => overlay.putOnTop(effect, part));
       const laid = effects.map(({ table, key }, i) =>
         ({ table, key, row: changes[i]?.now ?? null }));
-      part.ran({ outcome, opaque, effects: laid, reads });
+      part.ran({ outcome, opaque, effects: laid, reads, inserted });
       neighbour.wrote(changes.filter(({ before, now }) => before !== now));
     }
     if (partsIn.size > 0) whole.partsIn = partsIn;
@@ -121,6 +121,7 @@ export class JointSpace implements Neighbours, Joint {
   #noteUsed({ update }: LogEntry, parts: Execution['parts']): void {
     for (const space of parts?.keys() ?? []) this.#used.add(space);
     for (const one of update.order?.follows ?? []) if (one.isNeeded) this.#used.add(one.space);
+    for (const { space } of update.edits ?? []) if (space !== this.space) this.#used.add(space);
   }
 
   done({ runner: { app } }: Layers, whole: LogEntry, parts?: CommitEntry['parts']): Done['others'] {
@@ -238,8 +239,9 @@ export class JointSpace implements Neighbours, Joint {
       }
     }
     for (const [space, parts] of lacking) this.find(space)?.joint.log.addParts(parts);
-    // The new space may know that a needed update was refused.
-    return this.log.entries.filter(({ stale, update }) => stale || (update.order && update.needs));
+    // The new space may know that a needed update was refused, or has inserted other rows.
+    return this.log.entries.filter(({ stale, update }) => stale || (update.order && update.needs)
+      || update.edits?.some(({ space }) => space !== this.space));
   }
 
   /** Must be called when that space was closed. Removes what its updates have written here. */

@@ -1,0 +1,75 @@
+/**
+ * Keeps an edit off the row of somebody else. A pending `insert` is only a guess, because the
+ * server may reject it or give it another key, and a later edit still names the guessed key.
+ *
+ * The commit of the insert can't prove anything, since a long queue pushes its own first commits
+ * out of the log. So the insert says which rows its author was shown (`Update.inserts`), and the
+ * server writes a *correction* only if it has made other ones. An edit names the inserts of its
+ * rows (`Update.edits`), and counts on each of them unless it finds a correction. See
+ * docs/internals/inserted-rows.md.
+ */
+import { updateKey } from '../../protocol/index.js';
+import type { EditedRow, KeyText, Outcome, Update } from '../../protocol/index.js';
+import { OUTCOME_TABLE } from '../rows/outcome-row.js';
+import type { Reader } from '../rows/reader.js';
+import { hasHash, rowHash } from '../rows/row-hash.js';
+import type { Transaction } from '../rows/transaction.js';
+import { keyText } from '../values/key.js';
+import type { Execution } from './execution.js';
+
+export const ROW_NOT_INSERTED = 'row-not-inserted';
+
+/** What one run has done. */
+type Done = Pick<Execution, 'outcome' | 'effects' | 'inserted' | 'parts' | 'steps'>;
+
+/**
+ * The key of a correction in the table of outcomes, if `name` is the first ID of an update. For the
+ * ID of a replica, that row says up to which number its corrections may have been deleted.
+ */
+export const correctionKey = (name: string): KeyText => keyText(`${name} inserts`);
+
+/** The hashes of the rows that later updates may edit as those which this run has made. */
+export function rowsMadeBy(
+  { inserts = [], needs }: Update, run: Done, home: string,
+): readonly number[] {
+  // An undo that needn't run finds its rows in place, because nothing has deleted them.
+  if (needs?.undoes && run.steps === undefined) return inserts;
+  const { inserted = [] } = run;
+  if (run.outcome.kind === 'rejected') return [];
+  if (inserts.every((row) => hasHash(inserted, row))) return inserted;
+  // A mutation may update a row if it is there, and insert it otherwise. But if it has inserted
+  // another row into that table instead, then the one under the first key is somebody else's.
+  return [[home, run] as const, ...run.parts ?? []].flatMap(([space, { effects }]) => {
+    const rows = effects.map(({ table, key }) => ({ table, row: rowHash(space, table, key) }));
+    const moved = rows.filter(({ row }) => hasHash(inserted, row) && !hasHash(inserts, row));
+    const movedIn = new Set(moved.map(({ table }) => table));
+    return rows.flatMap(({ table, row }) =>
+      (hasHash(inserted, row) || (hasHash(inserts, row) && !movedIn.has(table)) ? row : []));
+  });
+}
+
+/** True if the committed insert has surely made this row. `rows` are those of its home. */
+export function wasMade(edit: EditedRow, rows: Pick<Reader, 'row'>): boolean {
+  const { made } = rows.row(OUTCOME_TABLE, correctionKey(updateKey(edit))) ?? {};
+  const { seq = 0 } = rows.row(OUTCOME_TABLE, correctionKey(edit.replica)) ?? {};
+  return Array.isArray(made) ? hasHash(made, edit.row) : !edit.needsProof && edit.seq > Number(seq);
+}
+
+/**
+ * Returns the rejection of a run that changes one of the `missed` rows. `isTaken` says that another
+ * row has such a key, which a retry would change.
+ */
+export function refusalByMissed(
+  home: Transaction, others: Iterable<Transaction>, missed: readonly number[],
+): Outcome | undefined {
+  let detail: { readonly table: string; readonly isTaken: boolean } | undefined;
+  for (const transaction of [home, ...others]) {
+    for (const { table, key } of transaction.effects()) {
+      const row = rowHash(transaction.space, table, key);
+      if (detail?.isTaken || hasHash(home.inserted, row) || !hasHash(missed, row)) continue;
+      transaction.readKey(table, key);
+      detail = { table, isTaken: transaction.reader.row(table, key) !== undefined };
+    }
+  }
+  return detail && { kind: 'rejected', code: ROW_NOT_INSERTED, detail };
+}

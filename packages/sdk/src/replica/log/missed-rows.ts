@@ -1,0 +1,31 @@
+/**
+ * Finds the rows that a pending update edits although their inserts haven't made them
+ * (model/run/inserted-rows.ts). The server decides by its corrections. A device has those too, and
+ * for an insert that is still pending, it looks at the latest run instead.
+ */
+import type { Execution } from '../../model/index.js';
+import { hasHash } from '../../model/rows/row-hash.js';
+import { rowsMadeBy, wasMade } from '../../model/run/inserted-rows.js';
+import type { EditedRow } from '../../protocol/index.js';
+import type { Layers } from './layers.js';
+import type { LogEntry } from './log.js';
+
+/** Thousands of edits may ask about one run that has inserted thousands of rows. */
+const madeBy = new WeakMap<Execution, readonly number[]>();
+
+export const missedRowsOf = (layers: Layers, entry: LogEntry): readonly number[] | undefined =>
+  entry.update.edits?.filter((edit) => !isMade(edit, layers, entry)).map(({ row }) => row);
+
+function isMade(edit: EditedRow, layers: Layers, { rank }: LogEntry): boolean {
+  const isHere = edit.space === layers.runner.space;
+  const home = isHere ? layers : layers.neighbours?.layersOf(edit.space);
+  // Only the server knows what has happened in a space that is closed here.
+  if (home === undefined) return true;
+  const insert = home.log.withFirstId(edit)
+    .find((one) => !one.repeats && (!isHere || one.rank < rank));
+  if (insert === undefined) return (!isHere || home.hasRun(edit)) && wasMade(edit, home.base);
+  const { update, execution } = insert;
+  const made = madeBy.get(execution) ?? rowsMadeBy(update, execution, edit.space);
+  madeBy.set(execution, made);
+  return hasHash(made, edit.row);
+}

@@ -1,0 +1,133 @@
+/**
+ * The server's part of keeping an edit off the row of somebody else (the SDK's inserted-rows.ts).
+ * If an update inserts other rows than its author was shown, its own commit writes a *correction*
+ * into the table of outcomes, so that the fact survives whatever happens to the log.
+ *
+ * Like an outcome, a correction is deleted some time after its author has seen it. Another tab or a
+ * peer may still bring an edit then, so one row for each replica says up to which number the
+ * absence of a correction proves nothing.
+ */
+import {
+  correctionKey, hasHash, limits, OUTCOME_TABLE, rowsMadeBy, updateKey, wasMade, type CommitEntry,
+  type Effect, type Execution, type KeyText, type Reader, type ReplicaId, type SpaceId, type Update,
+  type UpdateId,
+} from '@oxbow/sdk/internal';
+import type { Author } from './author.js';
+import type { Repeats } from './repeats.js';
+import { claimedId } from './unproved-ids.js';
+
+/** What a correction has besides the fields of every row in its table. */
+interface Correction {
+  /** The first ID of the update. */
+  readonly inserter: UpdateId;
+  readonly made: readonly number[];
+}
+
+/** What has become of an update. `made` is undefined unless the result of its run counts. */
+interface Result extends Pick<Execution, 'outcome' | 'effects' | 'steps'> {
+  readonly made?: readonly number[] | undefined;
+}
+
+export interface CorrectionsParts {
+  readonly space: SpaceId;
+  readonly rows: Pick<Reader, 'row'>;
+  readonly repeats: Repeats;
+  readonly nextCsn: () => number;
+}
+
+/** `missing` is set if nothing is known yet, because these spaces must be opened first. */
+export interface Missed {
+  readonly rows?: readonly number[];
+  readonly missing?: readonly SpaceId[];
+}
+
+const NOTHING: Missed = {};
+/** One update makes the server open at most this many spaces. Rows from further ones are missed. */
+const OTHER_HOMES_MAX = limits.needsMax;
+
+export class Corrections {
+  readonly #parts: CorrectionsParts;
+
+  constructor(parts: CorrectionsParts) {
+    this.#parts = parts;
+  }
+
+  /**
+   * The rows in `edits` that their inserts may not have made. An insert of another space is a
+   * predecessor, so it has run already, and nobody has to hold that space to keep the answer true.
+   */
+  missedBy(
+    { edits }: Update, { rightTo }: Author, rowsOf: (space: SpaceId) => Reader | undefined,
+  ): Missed {
+    if (edits === undefined) return NOTHING;
+    const { space: home, rows, repeats } = this.#parts;
+    const others = [...new Set(edits.map(({ space }) => space))]
+      .filter((space) => space !== home && (rightTo?.(space) ?? 'none') !== 'none')
+      .slice(0, OTHER_HOMES_MAX);
+    const readers = new Map(others.map((space) => [space, rowsOf(space)]));
+    const missing = others.filter((space) => readers.get(space) === undefined);
+    if (missing.length > 0) return { missing };
+    const missed = edits.filter((edit) => {
+      if (edit.space === home) return !repeats.hasReached(edit) || !wasMade(edit, rows);
+      const reader = readers.get(edit.space);
+      return reader === undefined || !wasMade(edit, reader);
+    });
+    return { rows: missed.map(({ row }) => row) };
+  }
+
+  /** Adds the correction to the effects of an update, if it needs one. */
+  addTo<R extends Result>(result: R, update: Update, user: string | null): R {
+    const correction = this.#correctionOf(update, user, result);
+    return correction ? { ...result, effects: [...result.effects, correction] } : result;
+  }
+
+  #correctionOf(update: Update, user: string | null, result: Result): Effect | undefined {
+    const { id, formerly = id, inserts } = update;
+    if (inserts === undefined) return undefined;
+    const { space, rows, repeats, nextCsn } = this.#parts;
+    const { outcome, steps } = result;
+    const made = result.made ?? rowsMadeBy(update, { outcome, steps, effects: [] }, space);
+    const isAsShown =
+      made.length === inserts.length && inserts.every((hash) => hasHash(made, hash));
+    if (isAsShown) return undefined;
+    const inserter = claimedId(formerly);
+    // The first commit of a repeated update has said all that there is to say.
+    const isRepeat = steps === undefined && outcome.kind !== 'rejected'
+      && repeats.hasReached(inserter);
+    if (isRepeat || (formerly !== id && repeats.isAnothers(inserter, user))) return undefined;
+    const key = correctionKey(updateKey(inserter));
+    // A copy of a device may give one ID to two updates, and an edit could mean either of them.
+    const { made: byCopy } = correctionIn(rows, key) ?? {};
+    const correction: Correction = {
+      inserter, made: byCopy?.filter((hash) => hasHash(made, hash)) ?? made,
+    };
+    const row = { csn: nextCsn(), replica: id.replica, ...correction };
+    return { table: OUTCOME_TABLE, key, row };
+  }
+}
+
+/** Returns the key of the correction that this commit has written, if any. */
+export const correctionKeyIn = ({ effects }: CommitEntry): KeyText | undefined =>
+  effects.findLast(({ table, row }) => table === OUTCOME_TABLE && row?.['inserter'])?.key;
+
+/** The rows that the commit `csn` must write if it deletes these rows of the table of outcomes. */
+export function forgetting(
+  keys: readonly KeyText[], rows: Pick<Reader, 'row'>, csn: number,
+): Effect[] {
+  const seqs = new Map<ReplicaId, number>();
+  for (const key of keys) {
+    const { inserter } = correctionIn(rows, key) ?? {};
+    if (inserter === undefined) continue;
+    const { replica, seq } = inserter;
+    const before = seqs.get(replica) ?? rows.row(OUTCOME_TABLE, correctionKey(replica))?.['seq'];
+    seqs.set(replica, Math.max(seq, Number(before ?? 0)));
+  }
+  return Array.from(seqs, ([replica, seq]) => {
+    const key = correctionKey(replica);
+    // A row is deleted when its `replica` has seen it. No replica has this key as its ID.
+    return { table: OUTCOME_TABLE, key, row: { csn, replica: key, seq } };
+  });
+}
+
+const correctionIn = (rows: Pick<Reader, 'row'>, key: KeyText): Partial<Correction> | undefined =>
+  rows.row(OUTCOME_TABLE, key);
