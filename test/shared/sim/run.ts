@@ -45,6 +45,7 @@ import { useSmallPages } from './clients/small-pages.js';
 import { hasFeature } from './combined.js';
 import { checkConstraints } from './constraints/checks.js';
 import { checkSaves } from './saves/checks.js';
+import { checkTickets } from './constraints/tickets.js';
 import type { FileCounts } from './files/checks.js';
 import { FileWorld } from './files/file-world.js';
 import { KeepWorld } from './keep/keep-world.js';
@@ -422,7 +423,10 @@ class Run {
     const truth = truthOf(this.#setting, space);
     const rows = rowsAfter(truth.entries);
     checkNoDoubleBooking(rows, `the order of ${space}`);
-    for (const history of swarm.constraints ? truth.histories : []) checkConstraints(history, space, this.#checkedDeeds);
+    for (const history of swarm.constraints ? truth.histories : []) {
+      checkConstraints(history, space, this.#checkedDeeds);
+      checkTickets(history, space, this.#checkedDeeds);
+    }
     for (const history of swarm.saves ? truth.histories : []) {
       checkSaves(history, space, (other) => truthOf(this.#setting, other), this.#checkedDeeds);
     }

@@ -1,5 +1,6 @@
 /** Planted bugs in the rules of constraints (../constraints/). */
 import { CLEAN, FAIR, HOLDS } from '../constraints/checks.js';
+import { NO_FALSE_CONFLICT, OWN_ROW, OWN_ROW_SHOWN } from '../constraints/tickets.js';
 import type { PlantedBug } from './planted-bug.js';
 
 const EXECUTE = 'packages/sdk/src/model/run/execute.ts';
@@ -49,5 +50,31 @@ export const CONSTRAINT_BUGS: readonly PlantedBug[] = [
     file: CONSTRAINTS,
     find: 'tx: homeTx.in(space), ',
     put: 'tx: homeTx, ',
+  },
+  {
+    name: 'moved-insert-is-not-corrected',
+    what: 'the server writes no correction for an insert that has only got another key',
+    breaks: OWN_ROW, home,
+    file: 'packages/server/src/space/ledger/corrections.ts',
+    find: 'made.length === inserts.length && inserts.every((hash) => hasHash(made, hash))',
+    put: 'made.length === inserts.length',
+    // Otherwise a device would show the misplaced edit before the commits are checked.
+    without: { file: 'test/shared/sim/checks/oracle.ts', find: '  checkShownTickets(space, client.name);\n', put: '' },
+  },
+  {
+    name: 'rebase-ignores-moved-inserts',
+    what: 'a device keeps an edit on the key that its pending insert has lost',
+    breaks: OWN_ROW_SHOWN, home,
+    file: 'packages/sdk/src/replica/log/missed-rows.ts',
+    find: 'return hasHash(made, edit.row);',
+    put: 'return true;',
+  },
+  {
+    name: 'correction-refuses-every-edit',
+    what: 'an edit is refused although it has named the key that its insert has got in a rebase',
+    breaks: NO_FALSE_CONFLICT, home,
+    file: 'packages/server/src/space/ledger/corrections.ts',
+    find: '?? made,',
+    put: '?? [],',
   },
 ];

@@ -13,6 +13,7 @@ import type { SpaceReplica } from '../../../../packages/sdk/src/replica/space/sp
 import { OVER_SPACES, type app } from '../clients/app.js';
 import type { StockTables } from '../constraints/app.js';
 import type { SheetTables } from '../saves/app.js';
+import { checkShownTickets, type TicketTables } from '../constraints/tickets.js';
 import { canonical, checkEqualRows, Violation, type RowsByTable, type Truth } from './checkers.js';
 import { PagedTable } from '../../../../packages/sdk/src/replica/disk/paged-table.js';
 
@@ -34,11 +35,12 @@ export function withoutRows(rows: RowsByTable, effects: readonly Effect[]): Rows
     .map(([table, all]) => [table, all.filter(([key]) => !isWritten(table, key))]));
 }
 
-function rowsOf(tx: SimTx & Partial<ReadTx<StockTables & SheetTables>>): RowsByTable {
+function rowsOf(tx: SimTx & Partial<ReadTx<StockTables & SheetTables & TicketTables>>): RowsByTable {
   return {
     ...(tx.item && { item: tx.item.all().map((row) => [row.id, row] as const) }),
     ...(tx.shelf && { shelf: tx.shelf.all().map((row) => [row.id, row] as const) }),
     ...(tx.sheet && { sheet: tx.sheet.all().map((row) => [row.id, row] as const) }),
+    ...(tx.ticket && { ticket: tx.ticket.all().map((row) => [row.id, row] as const) }),
     booking: tx.booking.all().map((row) => [row.id, row] as const),
     counter: tx.counter.all().map((row) => [row.id, row] as const),
     pin: tx.pin.all().map((row) => [row.id, row] as const),
@@ -59,6 +61,7 @@ export function checkViews(
   truth: Truth,
 ): void {
   checkLookups(space, client.name);
+  checkShownTickets(space, client.name);
   const { app: ofClient } = space.insides.state.runner;
   const tables = new Tables(ofClient);
   for (const [table, rows] of Object.entries(committedRows(space))) {
@@ -104,6 +107,8 @@ export function checkViews(
     const execution = execute(ofClient, tables, {
       update, user: own ? client.user : entry.user, side: 'client', dev: false,
       refusal: repeated ?? refusal, space: space.insides.state.space,
+      // `checkShownTickets` tests whether the replica has found the right rows here.
+      missed: entry.missed,
       // Updates are hidden if their author has signed two under one number
       // (features/peers/machine/space/rivals.ts).
       ...(entry.parsed?.kind === 'unknown' && { parsed: entry.parsed }),

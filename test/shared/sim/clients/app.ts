@@ -96,7 +96,7 @@ export interface Answer {
 }
 /** The mutations that name other spaces. Commits do not keep their arguments. */
 export const OVER_SPACES: ReadonlySet<string> =
-  new Set(['give', 'append', 'post', 'shift', 'invite', 'deliver', 'saveSheetIn']);
+  new Set(['give', 'append', 'post', 'shift', 'invite', 'deliver', 'saveSheetIn', 'issueThere', 'stampThere']);
 /** What the pin of a post has in place of a booking. */
 export const POSTED = 'posted';
 

@@ -6,6 +6,7 @@ import { columnsOf, spotOf } from '../checks/lists.js';
 import { hasFeature } from '../combined.js';
 import { drawStock } from '../constraints/draw.js';
 import { drawSave } from '../saves/draw.js';
+import { drawTicket } from '../constraints/tickets.js';
 import { HOURS, LIST, POSTED, type app, type Booking, type Pin } from './app.js';
 import type { Random } from '../world/random.js';
 import type { Swarm } from '../swarm.js';
@@ -31,8 +32,11 @@ export function unlessImpossible<T>(undo: () => T): T | undefined {
   }
 }
 
-/** An editor makes new edits instead, and authors.ts expects each post and answer only once. */
-const NEVER_RETRIED = new Set(['write', 'post', 'answer']);
+/**
+ * An editor makes new edits instead, and authors.ts expects each post and answer only once. The
+ * retry of a stamp would be meant for whichever ticket has its key by then.
+ */
+const NEVER_RETRIED = new Set(['write', 'post', 'answer', 'stamp', 'stampThere']);
 
 /** Users retry what has surely not taken effect. They repeat an undo by undoing again. */
 export const isRetried = ({ name, outcome, undoes }: ConflictRecord): boolean =>
@@ -43,6 +47,7 @@ export const isRetried = ({ name, outcome, undoes }: ConflictRecord): boolean =>
  * the checkers can see whether a call is applied twice.
  */
 export function drawMutation(random: Random, replica: SpaceReplica<typeof app>, swarm: Swarm): Drawn {
+  if (swarm.constraints && random.chance(0.3)) return drawTicket(random, replica, swarm.spaces);
   if (swarm.constraints && random.chance(0.75)) return drawStock(random, replica, swarm.spaces);
   if (swarm.saves && random.chance(0.75)) return drawSave(random, replica, swarm.spaces);
   if (hasFeature(swarm, 'ordered lists') && random.chance(0.35)) {

@@ -5,6 +5,7 @@
  */
 import { defineApp, mutation, reject, table, unchecked, type Tx } from '@oxbow/sdk/internal';
 import type { app } from '../clients/app.js';
+import { ticketMutations, ticketTables } from './tickets.js';
 
 export const SHELF_ITEMS_MAX = 3;
 
@@ -81,7 +82,9 @@ const mutations = {
 
 export function withStock(base: typeof app): typeof app {
   const added = defineApp({
-    name: base.name, version: base.version, tables: { ...base.tables, ...tablesOf(base.version) }, mutations,
+    name: base.name, version: base.version,
+    tables: { ...base.tables, ...tablesOf(base.version), ...ticketTables },
+    mutations: { ...mutations, ...ticketMutations },
     constraints: {
       item: (tx, { after }) => after === undefined || after.shelf === null
         || tx.item.index('byShelf').get(after.shelf).count() <= SHELF_ITEMS_MAX || reject('shelf-full'),
