@@ -122,7 +122,7 @@ test('handlers that throw, hang or are missing fail with their codes, and other 
 });
 
 test('a job is repeated until the space that its handler opens has loaded', async () => {
-  await (await open('team/late')).mutate.book({ id: 'b1' }).until('committed');
+  await (await open('team/late')).mutate.book({ id: 'b1' }).until('decided');
   const space = await open('jobs/late');
   const other = await signIn('backend');
   other.goOffline();

@@ -70,13 +70,13 @@ async function comeBack(device: Replica<typeof app>, space: Team): Promise<void>
 async function office(options?: StageOptions) {
   const stage = await Stage.start(app, options);
   const anns = await (await stage.device('ann')).open('team');
-  await anns.mutate.save(OLD).until('committed');
+  await anns.mutate.save(OLD).until('decided');
   const ben = await stage.device('ben');
   const bens = await ben.open('team');
   await onServer(bens);
   ben.goOffline();
   async function pushOutCommits(): Promise<void> {
-    for (let n = 0; n < 30; n++) await anns.mutate.save({ id: 'other', title: `${n}` }).until('committed');
+    for (let n = 0; n < 30; n++) await anns.mutate.save({ id: 'other', title: `${n}` }).until('decided');
   }
   return { stage, anns, ben, bens, pushOutCommits };
 }
@@ -86,13 +86,13 @@ describe('a put of a row that a teammate has changed', () => {
     const { anns, ben, bens } = await office();
     bens.mutate.save({ ...OLD, isDone: true });
     bens.mutate.save(BENS);
-    await anns.mutate.save(ANNS).until('committed');
+    await anns.mutate.save(ANNS).until('decided');
     await comeBack(ben, bens);
     expect(codesIn(bens)).toEqual(['changed-meanwhile', 'changed-meanwhile']);
     expect(bens.conflicts[0]?.obstacles).toMatchObject([{ user: 'ann' }]);
     expect(await onServer(anns)).toEqual(ANNS);
 
-    await bens.conflicts[1]?.retry().until('committed');
+    await bens.conflicts[1]?.retry().until('decided');
     expect(await onServer(anns)).toEqual(BENS);
   });
 
@@ -100,7 +100,7 @@ describe('a put of a row that a teammate has changed', () => {
     const { anns, ben, bens } = await office();
     bens.mutate.tick('a');
     bens.mutate.save({ ...OLD, isDone: true, rank: 1 });
-    await anns.mutate.save(ANNS).until('committed');
+    await anns.mutate.save(ANNS).until('decided');
     await comeBack(ben, bens);
     expect(codesIn(bens)).toEqual(['changed-meanwhile']);
     expect(await onServer(anns)).toEqual({ ...ANNS, isDone: true });
@@ -109,7 +109,7 @@ describe('a put of a row that a teammate has changed', () => {
   test('does not bring back a deleted row, even after the commits are gone', async () => {
     const { anns, ben, bens, pushOutCommits } = await office(SHORT_LOG);
     bens.mutate.save(BENS);
-    await anns.mutate.remove('a').until('committed');
+    await anns.mutate.remove('a').until('decided');
     await pushOutCommits();
     await comeBack(ben, bens);
     expect(codesIn(bens)).toEqual(['changed-meanwhile']);
@@ -120,7 +120,7 @@ describe('a put of a row that a teammate has changed', () => {
     const { anns, ben, bens } = await office();
     bens.mutate.save(ANNS);
     bens.mutate.overwrite(BENS);
-    await anns.mutate.save(ANNS).until('committed');
+    await anns.mutate.save(ANNS).until('decided');
     await comeBack(ben, bens);
     expect(codesIn(bens)).toEqual([]);
     expect(await onServer(anns)).toEqual(BENS);
@@ -140,11 +140,11 @@ describe('a put of a row that a teammate has changed', () => {
     const stage = await Stage.start(app);
     const open = (store: string, offline = false) => stage.device('ann', { storage: file(stage.path(store)), offline });
     const first = await open('original');
-    await (await first.open('team')).mutate.save(OLD).until('committed');
-    await first.close();
+    await (await first.open('team')).mutate.save(OLD).until('decided');
+    await first.close({ discard: true });
     cpSync(stage.path('original'), stage.path('copy'), { recursive: true });
     const originals = await (await open('original')).open('team');
-    await originals.mutate.save(ANNS).until('committed');
+    await originals.mutate.save(ANNS).until('decided');
 
     const copy = await open('copy', true);
     const copys = await copy.open('team');
@@ -158,7 +158,7 @@ describe('a put of a row that a teammate has changed', () => {
     const { stage, anns, ben, bens } = await office();
     const beforeLoss = await stage.copyData();
     ben.goOnline();
-    for (let n = 0; n < 9; n++) await anns.mutate.save({ id: 'other', title: `${n}` }).until('committed');
+    for (let n = 0; n < 9; n++) await anns.mutate.save({ id: 'other', title: `${n}` }).until('decided');
     await onServer(bens);
     ben.goOffline();
     bens.mutate.save(BENS);
@@ -166,7 +166,7 @@ describe('a put of a row that a teammate has changed', () => {
     await stage.accept();
     const cems = await (await stage.device('cem')).open('team');
     await onServer(cems);
-    await cems.mutate.save({ id: 'a', title: "Cem's" }).until('committed');
+    await cems.mutate.save({ id: 'a', title: "Cem's" }).until('decided');
     await comeBack(ben, bens);
     expect(codesIn(bens)).toEqual(['changed-meanwhile']);
   });
@@ -186,7 +186,7 @@ describe.each(['a single server', 'partitions'] as const)('a put in another spac
       home.mutate.saveIn({ space: 'team', job: { id: name, title: 'new' } });
       home.mutate.saveIn({ space: 'team', job: { id: name, title: 'newer' } });
       home.mutate.saveIn({ space: 'team', job: BENS });
-      await anns.mutate.overwrite({ id: 'a', title: name }).until('committed');
+      await anns.mutate.overwrite({ id: 'a', title: name }).until('decided');
       await comeBack(ben, home);
       expect(codesIn(home)).toEqual(['changed-meanwhile']);
       expect(await onServer(home, 'receipt')).toMatchObject({ title: 'newer' });
@@ -201,7 +201,7 @@ describe.each(['a single server', 'partitions'] as const)('a put in another spac
     home.mutate.saveIn({ space: 'team', job: BENS });
     await comeBack(cem, home);
     expect(codesIn(home)).toEqual(['changed-meanwhile']);
-    await home.conflicts[0]?.retry().until('committed');
+    await home.conflicts[0]?.retry().until('decided');
     expect(await onServer(anns)).toEqual(BENS);
   });
 });
@@ -220,7 +220,7 @@ describe('a put of a row that nobody else has changed is applied', () => {
   test('in a chain that outlasts the log, although `server.after` changes each row', async () => {
     const { anns, ben, bens } = await office(SHORT_LOG);
     for (let n = 0; n < 40; n++) bens.mutate.saveStamped({ ...BENS, rank: n });
-    await anns.mutate.saveStamped({ id: 'other', title: '' }).until('committed');
+    await anns.mutate.saveStamped({ id: 'other', title: '' }).until('decided');
     await comeBack(ben, bens);
     expect(codesIn(bens)).toEqual([]);
   });
@@ -243,7 +243,7 @@ describe('a put of a row that nobody else has changed is applied', () => {
     const saved = bens.mutate.save(BENS);
     bens.mutate.saveStamped({ ...BENS, rank: 1 });
     saved.undo();
-    await anns.mutate.save({ id: 'other', title: '' }).until('committed');
+    await anns.mutate.save({ id: 'other', title: '' }).until('decided');
     await comeBack(ben, bens);
     expect(codesIn(bens)).toEqual([]);
     expect(await onServer(anns)).toEqual(OLD);
@@ -261,7 +261,7 @@ describe('a put of a row that nobody else has changed is applied', () => {
     }
     const both = [await newTab(), await newTab()];
     const receipts = both.map((tab, rank) => tab.mutate.save({ ...OLD, rank }));
-    await Promise.all(receipts.map((receipt) => receipt.until('committed')));
+    await Promise.all(receipts.map((receipt) => receipt.until('decided')));
     expect(receipts.map(({ outcome }) => outcome.kind)).toEqual(['applied', 'applied']);
   });
 });

@@ -63,7 +63,7 @@ beforeEach(async () => {
   const room = await soon(author.open('room'));
   for (let row = 0; row < ROWS; row++) room.mutate.put({ id: `${row}`, shelf: 'a'.repeat(1_000), rank: 1 });
   await pass(1_000);
-  await soon(author.close());
+  await soon(author.close({ discard: true }));
   server.space('room').keptFrom = ROWS;
 });
 afterEach(() => void vi.useRealTimers());
@@ -154,7 +154,7 @@ describe.each([
     const replica = await replicaOn(slow());
     const opening = replica.open('room');
     await mustWait(opening, 5_000);
-    await soon(replica.close(), 1_000);
+    await soon(replica.close({ discard: true }), 1_000);
     await expect(opening).rejects.toMatchObject({ code: 'replica-closed' });
   });
 
@@ -175,7 +175,7 @@ it('a follower tab goes on waiting when it takes over the download from a tab th
   const { leader, follower } = await twoTabs(slow());
   const counted = follower.open('room').then(countIn);
   await mustWait(counted, 5_000);
-  await soon(leader.close(), 1_000);
+  await soon(leader.close({ discard: true }), 1_000);
   expect(await soon(counted, 120_000)).toBe(ROWS);
 });
 

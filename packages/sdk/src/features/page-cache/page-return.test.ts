@@ -103,8 +103,8 @@ describe.each([['with tabs()', true], ['without tabs()', false]])('a page %s', (
     const { page, replica } = await open();
     const sync = [memoryTransport({ clock: systemClock, accept: server.accept })];
     const author = await openReplica({ app, storage: memory(), sync });
-    await (await author.open('hall')).mutate.put(item('x')).until('committed');
-    await author.close();
+    await (await author.open('hall')).mutate.put(item('x')).until('decided');
+    await author.close({ discard: true });
     server.heard.length = 0;
     server.electing.add('hall');
     replica.goOnline();
@@ -114,7 +114,7 @@ describe.each([['with tabs()', true], ['without tabs()', false]])('a page %s', (
     server.electing.clear();
     page.comeBack();
     expect(await found).toBe(true);
-    await replica.close();
+    await replica.close({ discard: true });
   });
 
   it('shows what another page has saved when the user comes back, and no two updates get the same id', async () => {
