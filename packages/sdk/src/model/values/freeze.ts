@@ -17,9 +17,10 @@ export function freezeValue<T>(value: T): T {
   const prototype: unknown = Object.getPrototypeOf(value);
   const isPlain = prototype === Object.prototype || prototype === null || Array.isArray(value);
   if (!isPlain && !lock(value)) return value;
+  // V8 lists the values of an array far faster before it is frozen.
+  const items = value instanceof Map || value instanceof Set ? value : Object.values(value);
   Object.freeze(value);
-  const isCollection = value instanceof Map || value instanceof Set;
-  for (const item of isCollection ? value : Object.values(value)) freezeValue(item);
+  for (const item of items) freezeValue(item);
   return value;
 }
 

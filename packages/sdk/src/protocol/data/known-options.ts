@@ -33,7 +33,8 @@ export function mustKnowOptions(
   where: string, options: unknown, known: Names, code = 'bad-argument',
 ): void {
   if (typeof options !== 'object' || options === null) return;
-  for (const [name, value] of Object.entries(options)) {
+  for (const name of Object.keys(options)) {
+    const value: unknown = Reflect.get(options, name);
     if (value === undefined) continue;
     if (Object.hasOwn(known, name)) {
       const inner = known[name];
