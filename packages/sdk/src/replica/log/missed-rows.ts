@@ -3,20 +3,29 @@
  * (model/run/inserted-rows.ts). The server decides by its corrections. A device has those too, and
  * for an insert that is still pending, it looks at the latest run instead.
  */
-import type { Execution } from '../../model/index.js';
+import type { Execution, Tables } from '../../model/index.js';
 import { hasHash } from '../../model/rows/row-hash.js';
 import { rowsMadeBy, wasMade } from '../../model/run/inserted-rows.js';
-import type { EditedRow } from '../../protocol/index.js';
-import type { Layers } from './layers.js';
-import type { LogEntry } from './log.js';
+import type { EditedRow, SpaceId, UpdateId } from '../../protocol/index.js';
+import type { LogEntry, TentativeLog } from './log.js';
+import type { Runner } from './runner.js';
+
+/** As much of `Layers` as the search needs. */
+interface Rows {
+  readonly runner: Runner;
+  readonly log: TentativeLog;
+  readonly base: Tables;
+  readonly neighbours?: { layersOf(space: SpaceId): Rows | undefined } | undefined;
+  hasRun(id: UpdateId): boolean;
+}
 
 /** Thousands of edits may ask about one run that has inserted thousands of rows. */
 const madeBy = new WeakMap<Execution, readonly number[]>();
 
-export const missedRowsOf = (layers: Layers, entry: LogEntry): readonly number[] | undefined =>
+export const missedRowsOf = (layers: Rows, entry: LogEntry): readonly number[] | undefined =>
   entry.update.edits?.filter((edit) => !isMade(edit, layers, entry)).map(({ row }) => row);
 
-function isMade(edit: EditedRow, layers: Layers, { rank }: LogEntry): boolean {
+function isMade(edit: EditedRow, layers: Rows, { rank }: LogEntry): boolean {
   const isHere = edit.space === layers.runner.space;
   const home = isHere ? layers : layers.neighbours?.layersOf(edit.space);
   // Only the server knows what has happened in a space that is closed here.
