@@ -4,7 +4,6 @@ import { explain } from '../../protocol/data/explain.js';
 import { mustKnowOptions } from '../../protocol/data/known-options.js';
 import type { KeyText, Row, Value } from '../../protocol/index.js';
 import { copiedUnits, copyValue } from '../values/copy.js';
-import { freezeRow } from '../values/freeze.js';
 import { keyText } from '../values/key.js';
 import { KeyInUse } from '../values/rejection.js';
 import { mustBeSettled, mustDropNothing } from './faithful-write.js';
@@ -15,6 +14,7 @@ import { sameValue } from '../values/same.js';
 import { issuesText, validate, type Issue } from '../values/schema.js';
 import { rowToStore, Sources, type Edit } from './stored-values.js';
 import { hasFields, withStripped, type Fields } from '../values/stripped.js';
+import { workingCopy } from '../values/working-copy.js';
 import { TablePart } from './table-part.js';
 import { checkIndexed, keyOfRow, type TableShape } from './table-shape.js';
 import type { Transaction, Write } from './transaction.js';
@@ -69,7 +69,7 @@ export class TableAccess {
     this.#stepToWrite();
     const text = keyText(key);
     const old = this.#part.row(text);
-    const { name, key: field } = this.#part.shape;
+    const { name, key: field, schema } = this.#part.shape;
     if (old === undefined) {
       throw new OxbowError(
         'row-missing',
@@ -78,7 +78,9 @@ export class TableAccess {
     }
     this.#part.mustBeMigrated(text, old);
     const patch = changesIn(given, name);
-    const row: Fields = { ...freezeRow(old), ...patch };
+    // A schema may write into its input. Freezing the row would also stop that, but V8 needs three
+    // times as long to turn frozen arrays into JSON, and the row's commit may not be saved yet.
+    const row: Fields = { ...(schema ? workingCopy(old) : old), ...patch };
     for (const named in patch) if (row[named] === undefined) Reflect.deleteProperty(row, named);
     if (keyText(row[field]) !== text) {
       throw new OxbowError('bad-row', explain(() => `Cannot write to '${name}': an update cannot change its '${field}'.`));

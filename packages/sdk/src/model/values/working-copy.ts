@@ -5,7 +5,8 @@
 import { unlockedPrototypeOf } from './freeze.js';
 
 /** Unlike `copyValue`, this checks nothing, and shares the instances of classes. */
-function workingCopy(value: unknown): unknown {
+export function workingCopy<T>(value: T): T;
+export function workingCopy(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value;
   if (Array.isArray(value)) return value.map(workingCopy);
   const prototype = unlockedPrototypeOf(value);
