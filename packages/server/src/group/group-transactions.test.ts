@@ -129,9 +129,7 @@ describe('an update over spaces of several groups', () => {
     ]);
   });
 
-  it.each([
-    ['mutation-failed', true], ['app-code-failed', false],
-  ])('is logged as %s only if its mutation throws with the true rows of the other group', (logged, dev) => {
+  it.each([true, false])('is logged only if its mutation throws with the true rows of the other group (dev: %s)', (dev) => {
     const groups = new TestGroups(TWO, {}, { dev });
     const bob = groups.of('home/bob').client('r2', 'bob').open('home/bob');
     bob.bring('home/bob', bob.update('add', { id: 'c', by: 1 }));
@@ -141,7 +139,7 @@ describe('an update over spaces of several groups', () => {
     ann.bring('home/ann', double('c'), double('missing'));
     groups.settle();
     expect(ann.entries('home/ann').map(({ outcome }) => outcome.kind)).toEqual(['applied', 'rejected']);
-    expect(server.logged.filter(({ event }) => event === logged)).toMatchObject([
+    expect(server.logged.filter(({ event }) => event === 'app-code-failed')).toMatchObject([
       { fields: { error: { message: expect.stringContaining(`no counter 'missing'`) } } },
     ]);
   });

@@ -57,8 +57,8 @@ describe('a server with a few clients', () => {
     ann.bring('team', ann.update('throws', null), ann.update('throws', null));
     server.settle();
     expect(ann.entries('team')).toMatchObject([1, 2].map(() => ({ outcome: { code: 'mutation-failed' } })));
-    expect(server.logged.filter(({ event }) => event === 'mutation-failed')).toMatchObject([
-      { level: 'warn', fields: { mutation: 'throws', error: { cause: { message: 'always' } } } },
+    expect(server.logged.filter(({ event }) => event === 'app-code-failed')).toMatchObject([
+      { level: 'warn', fields: { name: 'throws', error: { message: 'always' } } },
     ]);
   });
 
