@@ -52,11 +52,12 @@ function model({ kinds, hasFailed, stored, patch, how }: Case): Row | string {
   const isUntouched = (name: string) => (how === 'update' ? !(name in patch) : isExcused('choice', row) && row[name] === stored[name]);
   // Only the stored row can show what the schema would have changed without the patch.
   const isUnclear = !obeys(stored) || isExcused('choice', stored) !== isExcused('choice', row);
+  const isDoubled = kinds.includes('doubled') && !isUntouched('doubled');
   for (const name of kinds.filter((one) => !isExcused(one, row))) {
     if (!isUntouched(name)) row[name] = parse(name, row).data;
     else if (isUnclear && parse(name, row).data !== row[name]) return 'bad-row';
   }
-  if (kinds.includes('doubled') && !isUntouched('doubled')) return 'schema-not-idempotent';
+  if (isDoubled) return 'schema-not-idempotent';
   return defined(row);
 }
 
