@@ -101,7 +101,7 @@ export interface Context {
 }
 
 /**
- * The hashes of a row's place and of its content (wire/replaced-rows.ts). Its author has seen what
+ * A row's `rowHash`, and the hash of its content (wire/replaced-rows.ts). Its author has seen what
  * the commits up to `csn` wrote there, and the pending updates of other devices in `seen`.
  */
 export type ReplacedRow = readonly [name: number, hash: number, csn: number, ...seen: number[]];

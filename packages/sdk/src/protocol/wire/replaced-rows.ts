@@ -5,7 +5,7 @@
  */
 import { isDate, isRecord } from '../data/any-realm.js';
 import type { SpaceId, UpdateId } from '../data/ids.js';
-import type { Effect, Update, Value } from '../data/update.js';
+import type { Update, Value } from '../data/update.js';
 
 export const CHANGED_MEANWHILE = 'changed-meanwhile';
 
@@ -39,9 +39,6 @@ function mixed(hash: number, next: number): number {
   const product = Math.imul(hash ^ next, 0x9e3779b1);
   return (product ^ (product >>> 15)) + 1 | 0;
 }
-
-export const nameOfRow = (space: SpaceId, { table, key }: Pick<Effect, 'table' | 'key'>): number =>
-  quickHash(key, quickHash(table, quickHash(space)));
 
 /** It survives a reissue, and tells an update from that of a copy with the same id. */
 export const nameOfUpdate = ({ replica, seq }: UpdateId, at: number): number =>

@@ -6,10 +6,11 @@
  */
 import { isBuiltIn } from '../../model/define/form.js';
 import type { Execution } from '../../model/index.js';
+import { rowHash } from '../../model/rows/row-hash.js';
 import { replacedMax, seenWritersMax } from '../../protocol/data/limits.js';
 import type { ReplacedRow } from '../../protocol/data/update.js';
 import type { Effect, ReplicaId, SpaceId, Update } from '../../protocol/index.js';
-import { lastSeenCsn, nameOfRow, nameOfUpdate, quickHash } from '../../protocol/wire/replaced-rows.js';
+import { lastSeenCsn, nameOfUpdate, quickHash } from '../../protocol/wire/replaced-rows.js';
 import type { Layers } from '../log/layers.js';
 import type { LogEntry } from '../log/log.js';
 import type { Overlay } from '../log/overlay.js';
@@ -47,7 +48,7 @@ function replacedBy(update: Update, put: Effect, place: Place): ReplacedRow | un
   const { space, overlay } = place;
   const row = overlay.top.row(put.table, put.key);
   if (row === undefined) return undefined;
-  const name = nameOfRow(space, put);
+  const name = rowHash(space, put.table, put.key);
   let { csn } = place;
   const seen: number[] = [];
   const writers: ReplicaId[] = [];

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { nameOfRow, quickHash, type CommitEntry, type Row, type Update } from '@oxbow/sdk/internal';
+import { quickHash, rowHash, type CommitEntry, type Row, type Update } from '@oxbow/sdk/internal';
 import { replicaOf, spaceOf } from '../../group/testing/test-server.js';
 import type { StoredWriters } from '../ledger/last-writers.js';
 import { UnseenWrites } from './unseen-writes.js';
@@ -64,7 +64,7 @@ describe('the search for unseen writes', () => {
     space.restart(true);
     const seen = putOf('a', '1');
     expect(space.erases('a', { csn: 2 })).toBe(false);
-    expect(space.erases('a', { csn: 1, replaced: [[nameOfRow(TEAM, seen), quickHash(seen.row), 1]] })).toBe(false);
+    expect(space.erases('a', { csn: 1, replaced: [[rowHash(TEAM, 'note', 'a'), quickHash(seen.row), 1]] })).toBe(false);
     expect(space.counts.read).toBe(0);
   });
 

@@ -9,7 +9,7 @@
  *   kept, and afterwards it is known only if no other device has written to the space.
  */
 import {
-  CHANGED_MEANWHILE, invariant, isBuiltIn, lastSeenCsn, limits, nameOfRow, profileOf, quickHash,
+  CHANGED_MEANWHILE, invariant, isBuiltIn, lastSeenCsn, limits, profileOf, quickHash, rowHash,
   sameValue, wasCommitted, type CommitEntry, type Effect, type Reader, type ReplicaId, type SpaceId,
   type Update,
 } from '@oxbow/sdk/internal';
@@ -119,7 +119,7 @@ export class UnseenWrites {
     return puts.some((put) => {
       invariant(put.row !== null, 'a deletion is no put');
       const present = rows.row(put.table, put.key);
-      const name = replaced.length > 0 ? nameOfRow(space, put) : undefined;
+      const name = replaced.length > 0 ? rowHash(space, put.table, put.key) : undefined;
       const seen = replaced.find(([named]) => named === name);
       if (present === undefined) {
         // A full list may have had no room for a row that the author saw.
