@@ -166,6 +166,44 @@ describe('an edit of a pending row is applied', () => {
   });
 });
 
+describe('if the insert of a counter is rejected, and the next update inserts it instead,', () => {
+  const BLOCKED = { kind: 'rejected', code: 'blocked' };
+
+  test('the later updates are applied', async () => {
+    const { ann, ben, comeBack } = await begin();
+    const receipts = ['Blocked', 'B', 'C', 'D', 'E'].map((to) => ann.mutate.add({ to, tags: ['count', to] }));
+    receipts.push(ann.mutate.useTag('count'));
+
+    expect(await Promise.all(receipts.map(comeBack))).toEqual([BLOCKED, APPLIED, APPLIED, APPLIED, APPLIED, APPLIED]);
+    expect(await ben.read((tx) => tx.tag.get('count')?.uses)).toBe(5);
+  });
+
+  test('that counts although the next update was shown no insert at all', async () => {
+    const { ann, comeBack } = await begin(SHORT_LOG);
+    ann.mutate.add({ to: 'Blocked', tags: ['count'] });
+    const uses = Array.from({ length: 100 }, () => ann.mutate.useTag('count'));
+
+    expect(await Promise.all(uses.map(comeBack))).toEqual(uses.map(() => APPLIED));
+  });
+
+  test('the later updates are rejected if a teammate has made the counter first', async () => {
+    const { ann, ben, comeBack } = await begin();
+    ann.mutate.add({ to: 'Blocked', tags: ['count'] });
+    const uses = [ann.mutate.useTag('count'), ann.mutate.useTag('count')];
+    await decided(ben.mutate.useTag('count'));
+
+    expect(await Promise.all(uses.map(comeBack))).toMatchObject(uses.map(() => ({ code: 'row-not-inserted' })));
+  });
+
+  test('a row that has only moved to the free key does not count', async () => {
+    const { ann, comeBack } = await begin();
+    ann.mutate.add({ to: 'Blocked' });
+    ann.mutate.addAsLatest({ to: 'Acme' });
+
+    expect(await comeBack(ann.mutate.setSum({ id: 1, sum: 900 }))).toEqual(NOT_INSERTED);
+  });
+});
+
 test('the list of refusals offers a retry only where no other row has taken the key', async () => {
   const { ann, ben, annsDevice, comeBack } = await begin();
   ann.mutate.addNote({ id: 'plan', to: 'Blocked' });

@@ -10,9 +10,16 @@ function mixed(hash: number, text: string): number {
   return hash;
 }
 
+const HASHES_PER_TABLE = 2 ** 31;
+
 /** Updates and the server store these numbers, so they must never change. */
-export const rowHash = (space: string, table: string, key: KeyText): number =>
-  mixed(mixed(mixed(0x811c9dc5, space), table), key) >>> 1;
+export function rowHash(space: string, table: string, key: KeyText): number {
+  const ofTable = mixed(mixed(0x811c9dc5, space), table);
+  return (ofTable >>> 16) * HASHES_PER_TABLE + (mixed(ofTable, key) >>> 1);
+}
+
+/** It is the same for all rows of one table in one space. */
+export const tableOfHash = (row: number): number => Math.floor(row / HASHES_PER_TABLE);
 
 /** A list may have thousands of hashes, and as many edits may ask about it. */
 const sets = new WeakMap<readonly unknown[], ReadonlySet<unknown>>();

@@ -10,9 +10,10 @@
  */
 import { updateKey } from '../../protocol/index.js';
 import type { EditedRow, KeyText, Outcome, Update } from '../../protocol/index.js';
+import { quickHash } from '../../protocol/wire/replaced-rows.js';
 import { OUTCOME_TABLE } from '../rows/outcome-row.js';
 import type { Reader } from '../rows/reader.js';
-import { hasHash, rowHash } from '../rows/row-hash.js';
+import { hasHash, rowHash, tableOfHash } from '../rows/row-hash.js';
 import type { Transaction } from '../rows/transaction.js';
 import { keyText } from '../values/key.js';
 import type { Execution } from './execution.js';
@@ -27,6 +28,10 @@ type Done = Pick<Execution, 'outcome' | 'effects' | 'inserted' | 'parts' | 'step
  * ID of a replica, that row says up to which number its corrections may have been deleted.
  */
 export const correctionKey = (name: string): KeyText => keyText(`${name} inserts`);
+
+/** The key of the row that lists what stand-ins have made for the insert that an edit names. */
+export const standInKey = (edit: EditedRow): KeyText =>
+  correctionKey(`${updateKey(edit)} ${quickHash(edit.space)}`);
 
 /** The hashes of the rows that later updates may edit as those which this run has made. */
 export function rowsMadeBy(
@@ -46,6 +51,25 @@ export function rowsMadeBy(
     return rows.flatMap(({ table, row }) =>
       (hasHash(inserted, row) || (hasHash(inserts, row) && !movedIn.has(table)) ? row : []));
   });
+}
+
+/**
+ * The edits whose rows this run has inserted itself, which makes it a *stand-in* for their inserts.
+ * But if one of its own rows is missing from that table, it may only have moved to the free key.
+ */
+export function standsInFor(update: Update, run: Done, home: string): readonly EditedRow[] {
+  const { inserts = [], edits = [] } = update;
+  const inserted = edits.filter(({ row }) => hasHash(run.inserted, row));
+  if (inserted.length === 0) return inserted;
+  const made = rowsMadeBy(update, run, home);
+  const movedIn = new Set(inserts.filter((row) => !hasHash(made, row)).map(tableOfHash));
+  return inserted.filter(({ row }) => !movedIn.has(tableOfHash(row)));
+}
+
+/** True if a committed stand-in has made this row. `rows` are those of the stand-in's home. */
+export function wasMadeByStandIn(edit: EditedRow, rows: Pick<Reader, 'row'>): boolean {
+  const { madeInstead } = rows.row(OUTCOME_TABLE, standInKey(edit)) ?? {};
+  return Array.isArray(madeInstead) && hasHash(madeInstead, edit.row);
 }
 
 /** True if the committed insert has surely made this row. `rows` are those of its home. */

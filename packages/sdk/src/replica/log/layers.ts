@@ -11,7 +11,7 @@ import type {
   CommitEntry, Delays, Effect, Outcome, Row, Sending, SpaceId, Update, UpdateId,
 } from '../../protocol/index.js';
 import type { LogEntry, TentativeLog } from './log.js';
-import { missedRowsOf } from './missed-rows.js';
+import { missedRowsOf, noteStandIn } from './missed-rows.js';
 import type { Overlay } from './overlay.js';
 import type { Runner } from './runner.js';
 import type { Touches } from './touch.js';
@@ -163,7 +163,9 @@ export function run(
   layers.log.reruns += 1;
   entry.refusal = refusalOf(layers, entry);
   entry.missed = missedRowsOf(layers, entry);
-  return layers.runner.run(entry, reader, others);
+  const execution = layers.runner.run(entry, reader, others);
+  noteStandIn(layers.log, entry, execution);
+  return execution;
 }
 
 /**

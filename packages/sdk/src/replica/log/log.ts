@@ -292,6 +292,8 @@ export class TentativeLog {
    * depend on other updates.
    */
   readonly watched = new Set<LogEntry>();
+  /** For the hash of an edited row, the updates that have inserted it in some run of theirs. */
+  readonly standIns = new Map<number, Set<LogEntry>>();
   /** Grows whenever an update runs, except for the first run of a new own one. */
   reruns = 0;
   /** The updates of each replica, by sequence number. */
@@ -650,6 +652,10 @@ export class TentativeLog {
     invariant(!entry.removed, explain('an entry leaves the log once'));
     const wasWatched = this.watched.delete(entry);
     invariant(wasWatched || !entry.update.needs, explain('needs are known when an update enters the log'));
+    for (const { row } of this.standIns.size > 0 ? entry.update.edits ?? [] : []) {
+      const entries = this.standIns.get(row);
+      if (entries?.delete(entry) && entries.size === 0) this.standIns.delete(row);
+    }
     entry.watchedIn = undefined;
     entry.removed = true;
     this.#revision += 1;

@@ -5,7 +5,9 @@
  */
 import type { Execution, Tables } from '../../model/index.js';
 import { hasHash } from '../../model/rows/row-hash.js';
-import { rowsMadeBy, wasMade } from '../../model/run/inserted-rows.js';
+import {
+  rowsMadeBy, standInKey, standsInFor, wasMade, wasMadeByStandIn,
+} from '../../model/run/inserted-rows.js';
 import type { EditedRow, SpaceId, UpdateId } from '../../protocol/index.js';
 import type { LogEntry, TentativeLog } from './log.js';
 import type { Runner } from './runner.js';
@@ -21,9 +23,18 @@ interface Rows {
 
 /** Thousands of edits may ask about one run that has inserted thousands of rows. */
 const madeBy = new WeakMap<Execution, readonly number[]>();
+const madeInsteadBy = new WeakMap<Execution, ReadonlySet<string>>();
 
 export const missedRowsOf = (layers: Rows, entry: LogEntry): readonly number[] | undefined =>
   entry.update.edits?.filter((edit) => !isMade(edit, layers, entry)).map(({ row }) => row);
+
+/** Call it after each run, so that later edits find a stand-in without searching the log. */
+export function noteStandIn({ standIns }: TentativeLog, entry: LogEntry, run: Execution): void {
+  if (run.inserted === undefined) return;
+  for (const row of entry.missed ?? []) {
+    if (hasHash(run.inserted, row)) standIns.set(row, (standIns.get(row) ?? new Set()).add(entry));
+  }
+}
 
 function isMade(edit: EditedRow, layers: Rows, { rank }: LogEntry): boolean {
   const isHere = edit.space === layers.runner.space;
@@ -32,9 +43,27 @@ function isMade(edit: EditedRow, layers: Rows, { rank }: LogEntry): boolean {
   if (home === undefined) return true;
   const insert = home.log.withFirstId(edit)
     .find((one) => !one.repeats && (!isHere || one.rank < rank));
-  if (insert === undefined) return (!isHere || home.hasRun(edit)) && wasMade(edit, home.base);
-  const { update, execution } = insert;
+  const isMadeByInsert = insert === undefined
+    ? (!isHere || home.hasRun(edit)) && wasMade(edit, home.base) : hasMade(insert, edit);
+  return isMadeByInsert || hasStandIn(edit, layers, rank)
+    || (!isHere && hasStandIn(edit, home, Infinity));
+}
+
+function hasMade({ update, execution }: LogEntry, edit: EditedRow): boolean {
   const made = madeBy.get(execution) ?? rowsMadeBy(update, execution, edit.space);
   madeBy.set(execution, made);
   return hasHash(made, edit.row);
 }
+
+function hasStandIn(edit: EditedRow, { log, base, runner }: Rows, belowRank: number): boolean {
+  for (const { rank, update, execution } of log.standIns.get(edit.row) ?? []) {
+    if (rank >= belowRank) continue;
+    const names = madeInsteadBy.get(execution)
+      ?? new Set(standsInFor(update, execution, runner.space ?? '').map(nameOf));
+    madeInsteadBy.set(execution, names);
+    if (names.has(nameOf(edit))) return true;
+  }
+  return wasMadeByStandIn(edit, base);
+}
+
+const nameOf = (edit: EditedRow): string => `${standInKey(edit)} ${edit.row}`;

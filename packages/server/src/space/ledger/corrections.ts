@@ -8,9 +8,9 @@
  * absence of a correction proves nothing.
  */
 import {
-  correctionKey, hasHash, limits, OUTCOME_TABLE, rowsMadeBy, updateKey, wasMade, type CommitEntry,
-  type Effect, type Execution, type KeyText, type Reader, type ReplicaId, type SpaceId, type Update,
-  type UpdateId,
+  correctionKey, hasHash, limits, OUTCOME_TABLE, rowsMadeBy, standInKey, updateKey, wasMade,
+  wasMadeByStandIn, type EditedRow, type Effect, type Execution, type KeyText, type Reader,
+  type ReplicaId, type SpaceId, type Update, type UpdateId,
 } from '@oxbow/sdk/internal';
 import type { Author } from './author.js';
 import type { Repeats } from './repeats.js';
@@ -26,6 +26,7 @@ interface Correction {
 /** What has become of an update. `made` is undefined unless the result of its run counts. */
 interface Result extends Pick<Execution, 'outcome' | 'effects' | 'steps'> {
   readonly made?: readonly number[] | undefined;
+  readonly standsInFor?: readonly EditedRow[] | undefined;
 }
 
 export interface CorrectionsParts {
@@ -67,18 +68,33 @@ export class Corrections {
     const readers = new Map(others.map((space) => [space, rowsOf(space)]));
     const missing = others.filter((space) => readers.get(space) === undefined);
     if (missing.length > 0) return { missing };
-    const missed = edits.filter((edit) => {
-      if (edit.space === home) return !repeats.hasReached(edit) || !wasMade(edit, rows);
+    const isMadeInItsHome = (edit: EditedRow): boolean => {
+      if (edit.space === home) return repeats.hasReached(edit) && wasMade(edit, rows);
       const reader = readers.get(edit.space);
-      return reader === undefined || !wasMade(edit, reader);
-    });
+      return reader !== undefined && (wasMade(edit, reader) || wasMadeByStandIn(edit, reader));
+    };
+    const missed = edits.filter((edit) => !isMadeInItsHome(edit) && !wasMadeByStandIn(edit, rows));
     return { rows: missed.map(({ row }) => row) };
   }
 
-  /** Adds the correction to the effects of an update, if it needs one. */
+  /** Adds the correction of an update to its effects, and what it has made as a stand-in. */
   addTo<R extends Result>(result: R, update: Update, user: string | null): R {
     const correction = this.#correctionOf(update, user, result);
-    return correction ? { ...result, effects: [...result.effects, correction] } : result;
+    const { standsInFor: edits } = result;
+    if (correction === undefined && !edits?.length) return result;
+    const added = this.#rowsOfStandIn(update, edits ?? []).concat(correction ?? []);
+    return { ...result, effects: [...result.effects, ...added] };
+  }
+
+  /** An edit gets a conflict without such a row, so deleting one leaves nothing behind. */
+  #rowsOfStandIn({ id: { replica } }: Update, edits: readonly EditedRow[]): Effect[] {
+    const { rows, nextCsn } = this.#parts;
+    return Array.from(Map.groupBy(edits, standInKey), ([key, ofInsert]) => {
+      const { madeInstead: earlier } = rows.row(OUTCOME_TABLE, key) ?? {};
+      const all = new Set<unknown>(Array.isArray(earlier) ? earlier : []);
+      for (const { row } of ofInsert) all.add(row);
+      return { table: OUTCOME_TABLE, key, row: { csn: nextCsn(), replica, madeInstead: [...all] } };
+    });
   }
 
   #correctionOf(update: Update, user: string | null, result: Result): Effect | undefined {
@@ -106,9 +122,9 @@ export class Corrections {
   }
 }
 
-/** Returns the key of the correction that this commit has written, if any. */
-export const correctionKeyIn = ({ effects }: CommitEntry): KeyText | undefined =>
-  effects.findLast(({ table, row }) => table === OUTCOME_TABLE && row?.['inserter'])?.key;
+/** True for the effects that `addTo` adds. */
+export const isAboutInserts = ({ table, row }: Effect): boolean =>
+  table === OUTCOME_TABLE && (row?.['inserter'] ?? row?.['madeInstead']) !== undefined;
 
 /** The rows that the commit `csn` must write if it deletes these rows of the table of outcomes. */
 export function forgetting(

@@ -27,7 +27,7 @@ import type { KeptCommit } from '../store/state-store.js';
 import { authorOfOrdinary, decodeKept, ifReadable, isDecoded } from '../store/stored-commits.js';
 import { SERVER_REPLICA } from '../running/migrate.js';
 import type { Write } from './writes.js';
-import { correctionKeyIn, forgetting } from './corrections.js';
+import { forgetting, isAboutInserts } from './corrections.js';
 import { FirstIds, hasFirstIdIn, isAboutFirstId } from './first-ids.js';
 import { erasureIn, type Deletion } from '../store/erasure.js';
 
@@ -226,8 +226,9 @@ export class Outcomes {
       this.#raise(reissuedKey(body.formerly.replica), 'seq', body.formerly.seq, csn);
     }
     this.firstIds.note(entry);
-    const key = correctionKeyIn(entry);
-    if (key !== undefined) this.#add(id.replica, { csn, key, effect: undefined });
+    for (const row of entry.effects) {
+      if (isAboutInserts(row)) this.#add(id.replica, { csn, key: row.key, effect: undefined });
+    }
     // This update may have been imported from a file, and its author may have lost it and used the
     // same id for another update. The time in the row tells which of the two it is about.
     const madeAt = body?.rescued === true || rerun?.isFromPeer === true ? body?.at : undefined;
