@@ -35,6 +35,12 @@ const appOf = (version: number) => defineApp({
         },
       },
     }),
+    saveChecked: mutation({
+      args: unchecked<Job>(),
+      check: (tx, { id }) => tx.job.get(id) !== undefined,
+      apply: (tx, job) => tx.job.put(job),
+      server: { check: (tx, { id, title }) => tx.job.all().every((job) => job.id === id || job.title !== title) },
+    }),
     overwrite: mutation({ args: unchecked<Job>(), apply: (tx, job) => tx.job.put(job, { overwrite: true }) }),
     tick: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.job.update(id, { isDone: true }) }),
     remove: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.job.delete(id) }),
@@ -104,6 +110,14 @@ describe('a put of a row that a teammate has changed', () => {
     await comeBack(ben, bens);
     expect(codesIn(bens)).toEqual(['changed-meanwhile']);
     expect(await onServer(anns)).toEqual({ ...ANNS, isDone: true });
+  });
+
+  test('is rejected although the checks have read the row', async () => {
+    const { anns, ben, bens } = await office();
+    bens.mutate.saveChecked({ ...OLD, isDone: true });
+    await anns.mutate.save(ANNS).until('decided');
+    await comeBack(ben, bens);
+    expect(codesIn(bens)).toEqual(['changed-meanwhile']);
   });
 
   test('does not bring back a deleted row, even after the commits are gone', async () => {

@@ -180,7 +180,7 @@ export interface TableReadTx<R, K, I> {
 /** A table that you can read and write: `tx.<table>` in a mutation. */
 export interface TableTx<R, In, K, I> extends TableReadTx<R, K, I> {
   /**
-   * Inserts a copy of the row, replacing any row with the same key. If the mutation hasn't read
+   * Inserts a copy of the row, replacing any row with the same key. If `apply` hasn't read
    * that row, and another device has written it since the author saw it, the server rejects the
    * update with `changed-meanwhile`, unless you pass `{ overwrite: true }`.
    *

@@ -1,8 +1,8 @@
 /**
- * Finds the *blind* puts of one execution in one space: those whose row the mutation had not been
- * given before. Such a `put` is made from what its author saw, so the server refuses it if it would
+ * Finds the *blind* puts of one execution in one space: those whose row `apply` or `merge` had not
+ * been given. Such a `put` is made from what its author saw, so the server refuses it if it would
  * erase a later write. The read set can't tell them from the others, because it also has what
- * `has`, the schema and the constraints have looked up.
+ * `has`, the checks, the schema and the constraints have looked up.
  */
 import type { Effect, KeyText } from '../../protocol/index.js';
 
@@ -14,7 +14,7 @@ export class BlindPuts {
   readonly #read: string[] = [];
   #searches = 0;
   #names: Set<string> | undefined;
-  #puts: Effect[] = [];
+  readonly #puts: Effect[] = [];
 
   noteRead(table: string, key: KeyText): void {
     this.#read.push(table, key);
@@ -23,10 +23,6 @@ export class BlindPuts {
   /** `write` is the object that later writes to the same key change. */
   notePut(write: Effect): void {
     if (!this.#hasRead(write)) this.#puts.push(write);
-  }
-
-  dropPuts(): void {
-    this.#puts = [];
   }
 
   /** The rows as the execution leaves them, without those that it has deleted again. */

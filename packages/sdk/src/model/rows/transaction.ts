@@ -85,8 +85,8 @@ export class Transaction {
   /** False in a query, which shows a row whose step has failed as it is. */
   needsMigratedRows: boolean;
   /**
-   * True while reads and puts count for `blindPuts`. Those of `authorize`, `server.after` and the
-   * constraints don't, because they neither use nor write what the author saw.
+   * True while reads and puts count for `blindPuts`, which is in `apply` and `merge`. What a check
+   * reads can't flow into a row, and `server.after` doesn't write what the author saw.
    */
   isWatchingPuts = false;
   #blindPuts: BlindPuts | undefined;
@@ -122,10 +122,10 @@ export class Transaction {
    * Begins a phase. Random numbers start again in each phase. So an id that `apply` draws does not
    * depend on how many alternatives were checked before.
    */
-  enter(phase: Phase, mayWatchPuts = false): void {
+  enter(phase: Phase): void {
     this.#phase = phase;
     this.#chance = undefined;
-    this.isWatchingPuts = mayWatchPuts && this.call?.findsBlindPuts === true;
+    this.isWatchingPuts = phase === 'writing' && this.call?.findsBlindPuts === true;
   }
 
   /** Undefined while reads and puts don't count. */
@@ -281,7 +281,7 @@ export class Transaction {
    */
   dropWrites(): void {
     this.#writes = undefined;
-    this.#blindPuts?.dropPuts();
+    this.#blindPuts = undefined;
     this.#seen = undefined;
     this.#units = 0;
     this.inserted = undefined;

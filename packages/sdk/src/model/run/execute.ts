@@ -221,7 +221,7 @@ function write(
 ): Outcome | BrokenConstraint {
   const { app, transaction, others, context } = run;
   let broken: BrokenConstraint | undefined;
-  transaction.enter('writing', true);
+  transaction.enter('writing');
   forgetRejection();
   try {
     const result = merge ? merge() : run.definition.apply(run.tx, args, context);
@@ -282,7 +282,7 @@ function refusal<C>(
   { transaction, tx }: Run, args: Value, { rules, context }: Predicates<C>, name: Question,
 ): Rejection | undefined {
   if (rules[name] === undefined) return undefined;
-  transaction.enter('reading', name === 'check');
+  transaction.enter('reading');
   forgetRejection();
   let verdict: Verdict;
   try {
