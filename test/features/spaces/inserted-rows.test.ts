@@ -5,7 +5,7 @@ import { file, memory } from '@oxbow/sdk/node';
 import { describe, expect, test } from 'vitest';
 import { MemoryTabs } from '../../../packages/sdk/src/drivers/testing/memory-tabs.js';
 import { closeAtOnce } from '../../../packages/server/src/app-tests/users.js';
-import { Stage, type DeviceOptions, type StageOptions } from '../../shared/stage/stage.js';
+import { PATIENT, Stage, type DeviceOptions, type StageOptions } from '../../shared/stage/stage.js';
 import { app } from './invoices-app.js';
 
 type Team = Space<typeof app>;
@@ -287,4 +287,45 @@ test('after a restore, pending updates keep their verdicts under their new IDs',
 
   expect([await comeBack(kept), await decided(moved)]).toEqual([APPLIED, NOT_INSERTED]);
   expect(moved.id).not.toEqual(firstId);
+});
+
+describe('after a restore has lost a committed insert,', () => {
+  test('the pending edits of its row leave the row of a teammate alone, even after a restart', async () => {
+    const { stage, ben } = await begin();
+    const start = () => stage.device('ann', { storage: file(stage.path('ann')) });
+    const device = await start();
+    const before = await device.open('team');
+    await decided(before.mutate.addNote({ id: 'kept', to: 'Acme' }));
+    const backup = await stage.backUp();
+    await decided(before.mutate.addNote({ id: 'plan', to: 'Acme' }));
+    await decided(before.mutate.editNote({ id: 'kept', text: 'lost' }));
+    device.goOffline();
+    before.mutate.editNote({ id: 'kept', text: 'edited' });
+    before.mutate.editNote({ id: 'plan', text: 'edited' });
+    await before.mutate.removeNote({ id: 'plan' }).until('saved');
+    await closeAtOnce(device);
+    await stage.restore(backup);
+    await decided(ben.mutate.addNote({ id: 'plan', to: 'Bolt' }));
+
+    const ann = await (await start()).open('team');
+
+    await expect.poll(() => ann.health.pending, PATIENT).toBe(0);
+    expect(await ben.read((tx) => tx.note.all().map(({ text }) => text))).toEqual(['edited', 'Bolt']);
+    expect(ann.conflicts.flatMap(({ outcome }) => (outcome.kind === 'rejected' ? outcome.code : [])))
+      .toEqual(['row-not-inserted', 'row-not-inserted']);
+  });
+
+  test('that also holds for the key that the server had given to the row', async () => {
+    const { stage, ann, ben, annsDevice, comeBack } = await begin();
+    const added = ann.mutate.add({ to: 'Acme' });
+    await decided(ben.mutate.add({ to: 'Bolt' }));
+    const backup = await stage.backUp();
+    await comeBack(added);
+    annsDevice.goOffline();
+    const edits = [1, 2].map((id) => ann.mutate.setSum({ id, sum: 900 }));
+    await stage.restore(backup);
+    await decided(ben.mutate.add({ to: 'Bush' }));
+
+    expect(await Promise.all(edits.map(comeBack))).toEqual([APPLIED, NOT_INSERTED]);
+  });
 });

@@ -9,14 +9,14 @@
  * docs/internals/inserted-rows.md.
  */
 import { updateKey } from '../../protocol/index.js';
-import type { EditedRow, KeyText, Outcome, Update } from '../../protocol/index.js';
+import type { EditedRow, Effect, KeyText, Outcome, SpaceId, Update } from '../../protocol/index.js';
 import { quickHash } from '../../protocol/wire/replaced-rows.js';
 import { OUTCOME_TABLE } from '../rows/outcome-row.js';
 import type { Reader } from '../rows/reader.js';
 import { hasHash, rowHash, tableOfHash } from '../rows/row-hash.js';
 import type { Transaction } from '../rows/transaction.js';
 import { keyText } from '../values/key.js';
-import type { Execution } from './execution.js';
+import type { Execution, Part } from './execution.js';
 
 export const ROW_NOT_INSERTED = 'row-not-inserted';
 
@@ -29,9 +29,26 @@ type Done = Pick<Execution, 'outcome' | 'effects' | 'inserted' | 'parts' | 'step
  */
 export const correctionKey = (name: string): KeyText => keyText(`${name} inserts`);
 
+export const isCorrection = ({ table, row }: Effect): boolean =>
+  table === OUTCOME_TABLE && row?.['inserter'] !== undefined;
+
 /** The key of the row that lists what stand-ins have made for the insert that an edit names. */
 export const standInKey = (edit: EditedRow): KeyText =>
   correctionKey(`${updateKey(edit)} ${quickHash(edit.space)}`);
+
+/** Calls `meet` for the rows that the update of this run may edit. */
+export function forEachUsedRow(
+  run: Execution, home: SpaceId, meet: (space: SpaceId, table: string, key: KeyText) => void,
+): void {
+  const meetAll = ({ effects, reads }: Part, of: SpaceId): void => {
+    for (const { table, key } of effects) meet(of, table, key);
+    // A run that writes nothing here may write on the server, and only its reads say where.
+    if (effects.length > 0) return;
+    for (const [table, keys] of reads.keys) for (const key of keys) meet(of, table, key);
+  };
+  meetAll(run, home);
+  run.parts?.forEach(meetAll);
+}
 
 /** The hashes of the rows that later updates may edit as those which this run has made. */
 export function rowsMadeBy(

@@ -98,6 +98,11 @@ export interface Context {
    * author doesn't have, and so could never see. Commits leave it out.
    */
   readonly overwrites?: boolean | undefined;
+  /**
+   * Only in the commits that a device keeps: the hashes of the rows that the update has inserted.
+   * If a restore loses the commit, they show which pending updates edit those rows.
+   */
+  readonly inserted?: readonly number[] | undefined;
 }
 
 /**

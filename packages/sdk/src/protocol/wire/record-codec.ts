@@ -390,6 +390,7 @@ function readContext(value: unknown, at: number): Context {
     context.replaced = list(fields.replaced, 'replaced', limits.replacedMax, readReplaced);
   }
   if (fields.overwrites === true) context.overwrites = true;
+  if (fields.inserted !== undefined) context.inserted = readInserts(fields.inserted);
   return context;
 }
 

@@ -4,11 +4,13 @@
  * they stand here. See docs/internals/identity.md.
  */
 import { OUTCOME_TABLE, outcomeIn } from '../../model/index.js';
+import { rowHash } from '../../model/rows/row-hash.js';
+import { forEachUsedRow } from '../../model/run/inserted-rows.js';
 import {
   byReplica, highest, isRecoveringHistory, ledgerLineOf, realHistory, updateKey,
 } from '../../protocol/index.js';
 import type {
-  CommitEntry, LedgerLine, Outcome, OxbowError, ReplicaId, Update, UpdateId,
+  CommitEntry, EditedRow, LedgerLine, Outcome, OxbowError, ReplicaId, Update, UpdateId,
 } from '../../protocol/index.js';
 import { isSameOutcome, mayReturn, remarkKey } from '../../protocol/wire/returning.js';
 import type { ReplicaChanges } from '../disk/changes.js';
@@ -182,6 +184,36 @@ export class HistoryChange {
       return isBack === true;
     });
     if (gone?.hasOtherRun) this.#reportUnverified();
+  }
+
+  /**
+   * Lets the pending edits of a row depend on its lost insert, as they would on a pending one,
+   * because somebody else may take the key now. In a recovery, the server reviews them instead.
+   */
+  nameLostInserts(own: readonly CommitEntry[], { records }: RolledBack): void {
+    const { space, layers: { log } } = this.#state;
+    const lost = new Set(records.map(({ id }) => updateKey(id)));
+    const edits = new Map<number, EditedRow>();
+    for (const { id, body } of own.filter((commit) => lost.has(updateKey(commit.id)))) {
+      const { replica, seq } = body?.formerly ?? id;
+      for (const row of body?.context.inserted ?? []) {
+        edits.set(row, { replica, seq, space, row, needsProof: true });
+      }
+    }
+    if (edits.size === 0) return;
+    for (const entry of log.entries.filter(({ isAwaited }) => isAwaited)) {
+      const { update, execution } = entry;
+      const named = new Set(execution.inserted);
+      for (const { row } of update.edits ?? []) named.add(row);
+      const more: EditedRow[] = [];
+      forEachUsedRow(execution, space, (of, table, key) => {
+        const edit = edits.get(rowHash(of, table, key));
+        if (edit !== undefined && !named.has(edit.row)) more.push(edit);
+      });
+      if (more.length === 0) continue;
+      entry.update = { ...update, edits: [...update.edits ?? [], ...more] };
+      this.#owner.changes.updateAdded({ update: entry.update });
+    }
   }
 
   /**

@@ -3,7 +3,8 @@
  * restore or an import, and a copy of this store may have used an ID for a different update.
  */
 import type { AppDefinition } from '../../model/index.js';
-import type { CommitEntry, Update, UpdateBody, UpdateId } from '../../protocol/index.js';
+import { isCorrection } from '../../model/run/inserted-rows.js';
+import type { CommitEntry, Row, Update, UpdateBody, UpdateId } from '../../protocol/index.js';
 import type { LogEntry } from '../log/log.js';
 import { isEntryOf } from '../log/recent-log.js';
 import { takenOver } from './reception.js';
@@ -34,7 +35,7 @@ export function originOf<A extends AppDefinition>(
   // gets a new ID.
   const settles = isHeld || held?.own === false ? [held] : [];
   const own = takenOver(state, entry);
-  const body = isHeld ? bodyToKeep(held) : receivedBody(entry, own);
+  const body = isHeld ? bodyToKeep(held, correctionIn(entry, held)) : receivedBody(entry, own);
   // A lost update from a file comes back under a new ID, from its author or a second import.
   const firstId = user === state.user ? body?.formerly : undefined;
   const lostAs = firstId && !state.ids.wasOurs(firstId.replica) ? firstId : undefined;
@@ -54,13 +55,22 @@ function receivedBody({ body }: CommitEntry, own: LogEntry | undefined): UpdateB
   return told?.rescued && told.args === null ? { ...told, rescued: false } : told;
 }
 
-export function bodyToKeep({ update, parsed }: LogEntry): UpdateBody {
+const correctionIn = ({ effects }: CommitEntry, { update }: LogEntry): Row | null | undefined =>
+  update.inserts && effects.findLast(isCorrection)?.row;
+
+/** `correction` is the row that the server has written if the update has inserted other rows. */
+export function bodyToKeep(
+  { update: given, parsed }: LogEntry, correction: Row | null | undefined,
+): UpdateBody {
   const shorten = parsed?.kind === 'ready' ? parsed.definition.argsToKeep : undefined;
-  return bodyOf(shorten === undefined ? update : { ...update, args: shorten(update.args) });
+  const update = shorten === undefined ? given : { ...given, args: shorten(given.args) };
+  const { made } = correction ?? {};
+  const inserted = Array.isArray(made) ? made.map(Number) : update.inserts;
+  return bodyOf(update, inserted?.length ? { ...update.context, inserted } : update.context);
 }
 
-const bodyOf = (update: Update): UpdateBody => {
-  const { context, name, version, args, at, formerly, needs, app, rescued } = update;
+const bodyOf = (update: Update, context: Update['context']): UpdateBody => {
+  const { name, version, args, at, formerly, needs, app, rescued } = update;
   return {
     context, name, version, args, at,
     ...(formerly && { formerly }), ...(needs && { needs }), ...(app && { app }),

@@ -4,7 +4,7 @@
  */
 import { compareTexts, type Execution } from '../../model/index.js';
 import { hasHash, rowHash } from '../../model/rows/row-hash.js';
-import type { Part } from '../../model/run/execution.js';
+import { forEachUsedRow } from '../../model/run/inserted-rows.js';
 import type { EditedRow, KeyText, SpaceId, Update } from '../../protocol/index.js';
 import type { Layers } from '../log/layers.js';
 import type { LogEntry } from '../log/log.js';
@@ -29,14 +29,7 @@ export function withEditedRows(
       edits.push({ replica, seq, space: home, row, needsProof: !hasHash(insert.inserts, row) });
     }
   };
-  const meetAll = ({ effects, reads }: Part, of: SpaceId): void => {
-    for (const { table, key } of effects) meet(of, table, key);
-    // A run that writes nothing here may write on the server, and only its reads say where.
-    if (effects.length > 0) return;
-    for (const [table, keys] of reads.keys) for (const key of keys) meet(of, table, key);
-  };
-  meetAll(run, space);
-  run.parts?.forEach(meetAll);
+  forEachUsedRow(run, space, meet);
   if (edits.length === 0) return inserts ? { ...update, inserts } : update;
   if (edits.length > 1) edits.sort((a, b) => compareTexts(a.replica, b.replica));
   // A list that grew has reserved room for many more elements.
