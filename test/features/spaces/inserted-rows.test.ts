@@ -101,6 +101,16 @@ describe('an edit of a pending row is rejected', () => {
     expect(await comeBack(ann.mutate.setSum({ id: 1, sum: 900 }))).toEqual(NOT_INSERTED);
   });
 
+  test('if no row has the key, without a report that the mutation has thrown', async () => {
+    const reports: string[] = [];
+    const { ann, comeBack } = await begin({}, { onReport: ({ code }) => void reports.push(code) });
+    ann.mutate.add({ to: 'Blocked' });
+
+    expect(await comeBack(ann.mutate.setSum({ id: 1, sum: 900 })))
+      .toEqual({ ...NOT_INSERTED, detail: { table: 'invoice', isTaken: false } });
+    expect(reports).not.toContain('mutation-failed');
+  });
+
   test('after a restart of the device', async () => {
     const { stage, ben } = await begin();
     const before = await stage.device('ann', { storage: file(stage.path('ann')) });

@@ -49,6 +49,7 @@ interface Run {
   /** The other spaces that the mutation may use. Undefined if the mutation has no `spaces`. */
   readonly others: NamedSpaces | undefined;
   readonly onThrown: Invocation['onThrown'];
+  readonly missed: Invocation['missed'];
 }
 
 type Question = 'authorize' | 'check';
@@ -108,14 +109,12 @@ function executeParsed(
   const tx = new app.Tx(transaction);
   const run: Run = {
     app, name: invocation.update.name, transaction, tx, broken: undefined, definition,
-    context: { space }, server, others, onThrown,
+    context: { space }, server, others, onThrown, missed,
   };
   let outcome = outcomeOf(run, args);
   transaction.end();
   if (transaction.stoppedBy !== undefined) outcome = failed(transaction.stoppedBy);
-  if (missed?.length && outcome.kind !== 'rejected') {
-    outcome = refusalByMissed(transaction, others?.transactions.values() ?? [], missed) ?? outcome;
-  }
+  if (outcome.kind !== 'rejected') outcome = refusalOfEdit(run, false) ?? outcome;
   const isRejected = outcome.kind === 'rejected';
   const inserted = isRejected ? undefined : transaction.inserted;
   const effects = isRejected ? NO_EFFECTS : transaction.effects();
@@ -138,9 +137,18 @@ function outcomeOf(run: Run, args: Value): Outcome {
     }
   } catch (error) {
     const outcome = failed(error);
-    if (outcome.kind === 'rejected' && outcome.code === 'mutation-failed') run.onThrown?.(error);
-    return outcome;
+    if (outcome.kind !== 'rejected' || outcome.code !== 'mutation-failed') return outcome;
+    // It is no bug of the app to count on a row that its user was shown.
+    const refused = refusalOfEdit(run, true);
+    if (refused === undefined) run.onThrown?.(error);
+    return refused ?? outcome;
   }
+}
+
+function refusalOfEdit(run: Run, hasThrown: boolean): Outcome | undefined {
+  const { transaction, others, missed } = run;
+  if (!missed?.length) return undefined;
+  return refusalByMissed(transaction, others?.transactions.values() ?? [], missed, hasThrown);
 }
 
 /**

@@ -97,15 +97,15 @@ export function wasMade(edit: EditedRow, rows: Pick<Reader, 'row'>): boolean {
 }
 
 /**
- * Returns the rejection of a run that changes one of the `missed` rows. `isTaken` says that another
- * row has such a key, which a retry would change.
+ * Returns the rejection of a run that has changed one of the `missed` rows, or has thrown after
+ * looking one up. `isTaken` says that another row has such a key, which a retry would change.
  */
 export function refusalByMissed(
-  home: Transaction, others: Iterable<Transaction>, missed: readonly number[],
+  home: Transaction, others: Iterable<Transaction>, missed: readonly number[], hasThrown: boolean,
 ): Outcome | undefined {
   let detail: { readonly table: string; readonly isTaken: boolean } | undefined;
   for (const transaction of [home, ...others]) {
-    for (const { table, key } of transaction.effects()) {
+    for (const { table, key } of hasThrown ? keysReadBy(transaction) : transaction.effects()) {
       const row = rowHash(transaction.space, table, key);
       if (detail?.isTaken || hasHash(home.inserted, row) || !hasHash(missed, row)) continue;
       transaction.readKey(table, key);
@@ -114,3 +114,7 @@ export function refusalByMissed(
   }
   return detail && { kind: 'rejected', code: ROW_NOT_INSERTED, detail };
 }
+
+const keysReadBy = (transaction: Transaction): Pick<Effect, 'table' | 'key'>[] =>
+  [...transaction.reads().keys]
+    .flatMap(([table, keys]) => [...keys].map((key) => ({ table, key })));
