@@ -35,6 +35,28 @@ const appOf = (version: number) => defineApp({
         },
       },
     }),
+    create: mutation({
+      args: unchecked<Job>(),
+      apply: (tx, job) => tx.job.insert(job),
+      server: { after: (tx, { id }) => tx.job.update(id, { rank: 7 }) },
+    }),
+    append: mutation({
+      args: unchecked<Job>(),
+      apply: (tx, job) => tx.job.insert({ ...job, rank: tx.job.scan().count() }),
+    }),
+    rename: mutation({
+      args: unchecked<Job>(),
+      apply: (tx, { id, title }) => tx.job.update(id, { title }),
+      inverse: ({ id }, { before }) => ({ name: 'save', args: before.job.get(id) }),
+    }),
+    saveJudged: mutation({
+      args: unchecked<Job>(),
+      apply: (tx, job) => tx.job.put(job),
+      server: {
+        check: (_tx, { rank }) => rank !== 13,
+        after: (tx, { id, title }) => tx.job.update(id, { isDone: title === 'done' }),
+      },
+    }),
     saveChecked: mutation({
       args: unchecked<Job>(),
       check: (tx, { id }) => tx.job.get(id) !== undefined,
@@ -220,7 +242,67 @@ describe.each(['a single server', 'partitions'] as const)('a put in another spac
   });
 });
 
+describe('a put of a pending row is rejected if it would erase a value that the server has written', () => {
+  const NEW = { id: 'b', title: 'new' };
+
+  test('in `server.after`, and so are the puts that follow it', async () => {
+    const { anns, ben, bens } = await office();
+    bens.mutate.create(NEW);
+    for (const title of ['newer', 'newest']) bens.mutate.save({ ...NEW, title });
+    await comeBack(ben, bens);
+    expect(codesIn(bens)).toEqual(['changed-meanwhile', 'changed-meanwhile']);
+    expect(await onServer(anns, 'b')).toEqual({ ...NEW, rank: 7 });
+  });
+
+  test('by running the insert on other rows', async () => {
+    const { anns, ben, bens } = await office();
+    bens.mutate.append(NEW);
+    bens.mutate.save({ ...NEW, rank: 1, title: 'newer' });
+    await anns.mutate.append({ id: 'c', title: '' }).until('decided');
+    await comeBack(ben, bens);
+    expect(codesIn(bens)).toEqual(['changed-meanwhile']);
+    expect(await onServer(anns, 'b')).toEqual({ ...NEW, rank: 2 });
+  });
+
+  test('even if the put undoes a later change', async () => {
+    const { anns, ben, bens } = await office();
+    bens.mutate.create(NEW);
+    bens.mutate.rename({ ...NEW, title: 'newer' }).undo();
+    await comeBack(ben, bens);
+    expect(codesIn(bens)).toEqual(['changed-meanwhile']);
+    expect(await onServer(anns, 'b')).toMatchObject({ rank: 7 });
+  });
+
+  test('even if the put comes from another space', async () => {
+    const { ben, bens } = await office({ kind: 'partitions' });
+    const home = await ben.open('home-1');
+    bens.mutate.create(NEW);
+    home.mutate.saveIn({ space: 'team', job: { ...NEW, title: 'newer' } });
+    await comeBack(ben, home);
+    expect(codesIn(home)).toEqual(['changed-meanwhile']);
+  });
+});
+
 describe('a put of a row that nobody else has changed is applied', () => {
+  test('if `server.after` writes its field again, even with the value that the author saw', async () => {
+    const { anns, ben, bens } = await office();
+    for (const title of ['open', 'done', 'open again']) bens.mutate.saveJudged({ id: 'a', title, isDone: false });
+    await comeBack(ben, bens);
+    expect(codesIn(bens)).toEqual([]);
+    expect(await onServer(anns)).toMatchObject({ title: 'open again' });
+  });
+
+  test('if it carries the change of an earlier put that was rejected', async () => {
+    const { anns, ben, bens } = await office();
+    bens.mutate.saveJudged({ id: 'a', title: 'first', rank: 13 });
+    bens.mutate.saveJudged({ id: 'a', title: 'first', rank: 1 });
+    bens.mutate.saveJudged({ id: 'a', title: 'second', rank: 13 });
+    bens.mutate.saveJudged({ id: 'a', title: 'second', rank: 2 });
+    await comeBack(ben, bens);
+    expect(codesIn(bens)).toEqual(['check-failed', 'check-failed']);
+    expect(await onServer(anns)).toMatchObject({ title: 'second', rank: 2 });
+  });
+
   test('after teammates have pushed all commits out of the log', async () => {
     const { stage, anns, ben, bens, pushOutCommits } = await office(SHORT_LOG);
     for (let n = 0; n < 40; n++) bens.mutate.save({ ...BENS, rank: n });

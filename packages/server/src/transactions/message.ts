@@ -6,8 +6,9 @@
  * A message is a line of JSON. If it contains rows or a commit, they follow on a second line.
  */
 import {
-  decodeEffects, decodeEntry, encodeEffects, encodeEntry, exactJson, type CommitEntry, type Effect,
-  type NamedRows, type ReplacedRow, type ReplicaId, type SpaceId, type Standing, type UpdateId,
+  decodeEffects, decodeEntry, encodeEffects, encodeEntry, exactJson, type BlindPut,
+  type CommitEntry, type Effect, type NamedRows, type ReplacedRow, type ReplicaId, type SpaceId,
+  type Standing, type UpdateId,
 } from '@oxbow/sdk/internal';
 import type { FoundRange, Want } from './fetched-rows.js';
 
@@ -62,7 +63,7 @@ export interface Made {
 
 /** What the author of an update had seen of the rows that its blind puts replace in one space. */
 export interface Sight {
-  readonly puts: NamedRows['keys'];
+  readonly puts: readonly Omit<BlindPut, 'row'>[];
   readonly replica: ReplicaId;
   /** The replica of a reissued update's first id, if all its commits are the author's own. */
   readonly formerReplica?: ReplicaId | undefined;

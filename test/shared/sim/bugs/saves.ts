@@ -1,5 +1,5 @@
 /** Planted bugs in the rule that a `put` erases no unseen write (../saves/). */
-import { KEPT, UNDISTURBED } from '../saves/checks.js';
+import { KEPT, STAMP_KEPT, UNDISTURBED } from '../saves/checks.js';
 import type { PlantedBug } from './planted-bug.js';
 
 const UNSEEN_WRITES = 'packages/server/src/space/shown/unseen-writes.ts';
@@ -29,6 +29,14 @@ export const SAVE_BUGS: readonly PlantedBug[] = [
     file: 'packages/sdk/src/replica/space/replaced-rows.ts',
     find: 'if (update.context.overwrites !== true) {',
     put: 'if (csn < 0) {',
+  },
+  {
+    name: 'own-commits-count-as-seen',
+    what: 'a put erases what `server.after` has written for the pending save beneath it',
+    breaks: STAMP_KEPT, home,
+    file: 'packages/server/src/space/shown/unseen-values.ts',
+    find: '!wasSeen(present, name) && ',
+    put: "name !== 'stamp' && !wasSeen(present, name) && ",
   },
   {
     name: 'seen-rows-prove-nothing',

@@ -11,7 +11,16 @@ import { canonical, Violation, type Truth } from '../checks/checkers.js';
 import type { Save, Sheet } from './app.js';
 
 export const KEPT = 'a put erases no write that its author never saw';
+export const STAMP_KEPT = 'a put erases no value that the server has written for a pending update';
 export const UNDISTURBED = 'a put of a row that nobody has changed is applied';
+
+/** True if the author of a save saw the stamped one as pending, and so without its stamp. */
+function wasPendingFor({ id, of, body }: CommitEntry, stamper: CommitEntry | undefined, stamp: number): boolean {
+  if (of !== undefined || body?.name !== 'saveSheet' || body.formerly !== undefined) return false;
+  if (stamper?.id.replica !== id.replica || body.context.csn >= stamper.csn) return false;
+  // reason: these are the arguments of `saveSheet`.
+  return (body.args as Save | null)?.saw?.marks.includes(stamp) === true;
+}
 
 /** `truthOf` gives the commits of the other spaces, and `deeds` counts what the saves have met. */
 export function checkSaves(
@@ -21,6 +30,8 @@ export function checkSaves(
   const sheets = new Map<string, Sheet>();
   /** The user whose change has brought each mark into its sheet. */
   const owners = new Map<number, string | null>();
+  /** The last commit of a stamped save, for each sheet. */
+  const stampers = new Map<string, CommitEntry>();
   const isRetry = ({ of, body }: CommitEntry): boolean => (of === undefined ? body?.needs?.retries !== undefined
     : truthOf(of.space).histories.flatMap((history) => history.get(updateKey(of.id)) ?? []).some(isRetry));
 
@@ -43,6 +54,11 @@ export function checkSaves(
       // reason: this is a row of that table.
       const sheet = row as unknown as Sheet;
       const before = sheets.get(key)?.marks ?? [];
+      const stamp = sheets.get(key)?.stamp;
+      if (stamp !== undefined && sheet.stamp === undefined && !isRetry(entry) && wasPendingFor(entry, stampers.get(key), stamp)) {
+        throw new Violation(STAMP_KEPT, `${space} ${csn} erases the stamp ${stamp} in ${sheet.id}`);
+      }
+      if (sheet.stamp !== undefined) stampers.set(key, entry);
       sheets.set(key, sheet);
       const erased = before.find((mark) => !sheet.marks.includes(mark) && owners.get(mark) !== sheet.by);
       if (erased !== undefined && !isRetry(entry)) {

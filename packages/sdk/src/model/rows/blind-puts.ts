@@ -6,6 +6,11 @@
  */
 import type { Effect, KeyText } from '../../protocol/index.js';
 
+export interface BlindPut extends Effect {
+  /** The fields that an `update` has set in the same execution, above all in `server.after`. */
+  readonly rewritten?: readonly string[] | undefined;
+}
+
 /** Up to this many puts, searching a list takes less time than building a set. */
 const SEARCHES_MAX = 8;
 
@@ -15,6 +20,7 @@ export class BlindPuts {
   #searches = 0;
   #names: Set<string> | undefined;
   readonly #puts: Effect[] = [];
+  #rewritten: Map<Effect, readonly string[]> | undefined;
 
   noteRead(table: string, key: KeyText): void {
     this.#read.push(table, key);
@@ -22,14 +28,23 @@ export class BlindPuts {
 
   /** `write` is the object that later writes to the same key change. */
   notePut(write: Effect): void {
+    this.#rewritten?.delete(write);
     if (!this.#hasRead(write)) this.#puts.push(write);
   }
 
+  noteUpdate(write: Effect, patch: object): void {
+    if (this.#puts.length === 0) return;
+    const all = (this.#rewritten ??= new Map<Effect, readonly string[]>());
+    all.set(write, [...new Set([...all.get(write) ?? [], ...Object.keys(patch)])]);
+  }
+
   /** The rows as the execution leaves them, without those that it has deleted again. */
-  list(): readonly Effect[] | undefined {
+  list(): readonly BlindPut[] | undefined {
     const puts = this.#puts.length > 1 ? [...new Set(this.#puts)] : this.#puts;
     const left = puts.filter(({ row }) => row !== null);
-    return left.length > 0 ? left : undefined;
+    if (left.length === 0) return undefined;
+    const all = this.#rewritten;
+    return all === undefined ? left : left.map((put) => ({ ...put, rewritten: all.get(put) }));
   }
 
   #hasRead({ table, key }: Effect): boolean {

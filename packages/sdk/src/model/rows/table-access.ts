@@ -85,7 +85,7 @@ export class TableAccess {
     if (keyText(row[field]) !== text) {
       throw new OxbowError('bad-row', explain(() => `Cannot write to '${name}': an update cannot change its '${field}'.`));
     }
-    this.#store(row, { old, patch });
+    this.#part.transaction.noteUpdate(this.#store(row, { old, patch }), patch);
   }
 
   delete(key: Value): void {

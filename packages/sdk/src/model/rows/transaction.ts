@@ -10,7 +10,7 @@ import { OxbowError } from '../../protocol/index.js';
 import { withCure } from '../../protocol/data/with-cure.js';
 import { explain } from '../../protocol/data/explain.js';
 import type { Effect, KeyText, Row, Update } from '../../protocol/index.js';
-import { BlindPuts } from './blind-puts.js';
+import { BlindPuts, type BlindPut } from './blind-puts.js';
 import { Chance } from './chance.js';
 import * as modelLimits from '../values/limits.js';
 import type { RangeRead, Reader, ReadSet } from './reader.js';
@@ -133,7 +133,11 @@ export class Transaction {
     return this.#home.isWatchingPuts ? (this.#blindPuts ??= new BlindPuts()) : undefined;
   }
 
-  blindPuts(): readonly Effect[] | undefined {
+  noteUpdate(write: Write, patch: object): void {
+    this.#blindPuts?.noteUpdate(write, patch);
+  }
+
+  blindPuts(): readonly BlindPut[] | undefined {
     return this.#blindPuts?.list();
   }
 

@@ -2,6 +2,7 @@
 import type { Effect, Outcome, SpaceId, Update, Value } from '../../protocol/index.js';
 import type { ServerContext, SpacesOf } from '../define/definition.js';
 import type { ParsedArgs } from './parse-args.js';
+import type { BlindPut } from '../rows/blind-puts.js';
 import type { ReadSet } from '../rows/reader.js';
 import type { Rejection } from '../define/rejection.js';
 import type { Others, Transaction } from '../rows/transaction.js';
@@ -15,7 +16,7 @@ export interface Part {
   readonly effects: readonly Effect[];
   readonly reads: ReadSet;
   /** See `Execution`. */
-  readonly blindPuts?: readonly Effect[] | undefined;
+  readonly blindPuts?: readonly BlindPut[] | undefined;
 }
 
 /**
@@ -45,7 +46,7 @@ export interface Execution {
   readonly effects: readonly Effect[];
   readonly reads: ReadSet;
   /** Those of the effects that are blind puts (rows/blind-puts.ts), if the invocation asks. */
-  readonly blindPuts?: readonly Effect[] | undefined;
+  readonly blindPuts?: readonly BlindPut[] | undefined;
   /** The `rowHash` of each row that `apply` or `merge` has inserted, in any space. */
   readonly inserted?: readonly number[] | undefined;
   /** What the update did in other spaces. Undefined if its mutation uses only one space. */

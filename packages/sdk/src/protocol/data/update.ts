@@ -108,8 +108,14 @@ export interface Context {
 /**
  * A row's `rowHash`, and the hash of its content (wire/replaced-rows.ts). Its author has seen what
  * the commits up to `csn` wrote there, and the pending updates of other devices in `seen`.
+ *
+ * If pending updates had written the row, the server may give it other values. `shown` then has the
+ * `hashOfField` of each field as the author saw it, and `earlier` some that it saw before.
  */
-export type ReplacedRow = readonly [name: number, hash: number, csn: number, ...seen: number[]];
+export type ReplacedRow = readonly [
+  name: number, hash: number, csn: number,
+  seen?: readonly number[], shown?: readonly number[], earlier?: readonly number[],
+];
 
 /** Names a lost commit by its update, for the cases in which its number is not enough. */
 export interface PriorCommit {

@@ -395,10 +395,18 @@ function readContext(value: unknown, at: number): Context {
 }
 
 function readReplaced(value: unknown): ReplacedRow {
-  const [row, hash, csn, ...seen] =
-    list(value, '', 3 + limits.seenWritersMax, (one) => integer(one, '', -(2 ** 31)));
-  return [row ?? 0, hash ?? 0, integer(csn, '[2]'), ...seen];
+  const [name, hash, csn, seen, shown, earlier] = list(value, '', 6, (part) => part);
+  const row = [integer(name, '[0]'), readHash(hash), integer(csn, '[2]')] as const;
+  if (seen === undefined) return row;
+  const writers = list(seen, '[3]', limits.seenWritersMax, readHash);
+  if (shown === undefined) return [...row, writers];
+  return [
+    ...row, writers, list(shown, '[4]', limits.updateCharsMax, readHash),
+    list(earlier, '[5]', limits.earlierValuesMax, readHash),
+  ];
 }
+
+const readHash = (value: unknown): number => integer(value, '', -(2 ** 31));
 
 function readSeen(value: unknown): SeenUpdate {
   const fields = fieldsOf(value, '');

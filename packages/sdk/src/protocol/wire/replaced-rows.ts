@@ -5,7 +5,7 @@
  */
 import { isDate, isRecord } from '../data/any-realm.js';
 import type { SpaceId, UpdateId } from '../data/ids.js';
-import type { Update, Value } from '../data/update.js';
+import type { Row, Update, Value } from '../data/update.js';
 
 export const CHANGED_MEANWHILE = 'changed-meanwhile';
 
@@ -38,6 +38,20 @@ export function quickHash(value: Value, seed = 0): number {
 function mixed(hash: number, next: number): number {
   const product = Math.imul(hash ^ next, 0x9e3779b1);
   return (product ^ (product >>> 15)) + 1 | 0;
+}
+
+export const fieldOf = (row: Row, name: string): Value =>
+  (Object.hasOwn(row, name) ? row[name] : undefined);
+
+/** A field that the row lacks has a hash too. */
+export const hashOfField = (row: Row, name: string): number =>
+  quickHash(fieldOf(row, name), quickHash(name));
+
+/** The names of the fields that either row has. */
+export function fieldsOfBoth(row: Row, other: Row): string[] {
+  const names = Object.keys(row);
+  for (const name of Object.keys(other)) if (!Object.hasOwn(row, name)) names.push(name);
+  return names;
 }
 
 /** It survives a reissue, and tells an update from that of a copy with the same id. */

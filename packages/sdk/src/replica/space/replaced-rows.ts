@@ -6,14 +6,18 @@
  */
 import { isBuiltIn } from '../../model/define/form.js';
 import type { Execution } from '../../model/index.js';
-import { rowHash } from '../../model/rows/row-hash.js';
-import { replacedMax, seenWritersMax } from '../../protocol/data/limits.js';
+import { hasHash, rowHash } from '../../model/rows/row-hash.js';
+import { earlierValuesMax, replacedMax, seenWritersMax } from '../../protocol/data/limits.js';
 import type { ReplacedRow } from '../../protocol/data/update.js';
-import type { Effect, ReplicaId, SpaceId, Update } from '../../protocol/index.js';
-import { lastSeenCsn, nameOfUpdate, quickHash } from '../../protocol/wire/replaced-rows.js';
+import { updateKey } from '../../protocol/index.js';
+import type { Effect, ReplicaId, Row, SpaceId, Update } from '../../protocol/index.js';
+import {
+  fieldsOfBoth, hashOfField, lastSeenCsn, nameOfUpdate, quickHash,
+} from '../../protocol/wire/replaced-rows.js';
 import type { Layers } from '../log/layers.js';
 import type { LogEntry } from '../log/log.js';
 import type { Overlay } from '../log/overlay.js';
+import type { TentativeRow } from '../log/version.js';
 
 interface Place {
   readonly space: SpaceId;
@@ -53,21 +57,58 @@ function replacedBy(update: Update, put: Effect, place: Place): ReplacedRow | un
   const seen: number[] = [];
   const writers: ReplicaId[] = [];
   const written = overlay.written(put.table, put.key);
-  for (let below = written?.below(Infinity); below; below = written?.below(below.entry.rank)) {
+  let summary: ReplacedRow | undefined;
+  let below = written?.below(Infinity);
+  for (; below; below = written?.below(below.entry.rank)) {
     const { own, isPart, firstId, update: earlier } = below.entry;
     if (!own && !isPart && !writers.includes(firstId.replica)) {
       writers.push(firstId.replica);
       seen.push(nameOfUpdate(firstId, earlier.at));
     }
     // An earlier blind put has summed up what lies beneath it, which keeps a long chain linear.
-    const summary = earlier.context.replaced?.find(([named]) => named === name);
+    summary = earlier.context.replaced?.find(([named]) => named === name);
     // Otherwise the retries of a chain of rejected puts could keep each other from ever applying.
     if (update.context.overwrites !== true) {
       csn = Math.min(csn, summary?.[2] ?? csn, lastSeenCsn(earlier, space, !isPart));
     }
     if (summary === undefined) continue;
-    seen.push(...summary.slice(3));
+    seen.push(...summary[3] ?? []);
     break;
   }
-  return [name, quickHash(row), csn, ...seen.slice(0, seenWritersMax)];
+  const hash = quickHash(row);
+  const named = seen.slice(0, seenWritersMax);
+  if (written?.entry === undefined || !mayMeetOtherValues(update, written)) {
+    return named.length > 0 ? [name, hash, csn, named] : [name, hash, csn];
+  }
+  const shown = hashesOf(row, put.row ?? row);
+  // If a pending update is rejected, the server still has values that its author saw before.
+  const rowBelow = (rank: number): Row | undefined => overlay.rowBelow(put.table, put.key, rank);
+  const last = below?.entry === written.entry ? [] : hashesOf(rowBelow(written.entry.rank), row);
+  let older = summary?.[4]?.concat(summary[5] ?? []);
+  if (older === undefined) {
+    // The commits that have arrived beneath a pending put were never shown.
+    const lowest = rowBelow(below?.entry.rank ?? -Infinity);
+    older = summary === undefined || summary[1] === quickHash(lowest) ? hashesOf(lowest, row) : [];
+  }
+  const earlier: number[] = [];
+  for (const one of last.concat(older)) {
+    const isNew = !hasHash(shown, one) && !earlier.includes(one);
+    if (isNew && earlier.length < earlierValuesMax) earlier.push(one);
+  }
+  return [name, hash, csn, named, shown, earlier];
 }
+
+/**
+ * A retry replaces the row on purpose. So does an undo, as far as the values come from the update
+ * that it undoes or from later ones.
+ */
+function mayMeetOtherValues({ context, needs }: Update, written: TentativeRow): boolean {
+  if (context.overwrites === true) return false;
+  if (needs?.undoes === undefined) return true;
+  const undone = updateKey(needs.undoes);
+  return written.versions.findIndex(({ entry }) => updateKey(entry.update.id) === undone) > 0;
+}
+
+/** The hashes of the fields of `row`, including those that only `next` has. */
+const hashesOf = (row: Row | undefined, next: Row): number[] =>
+  (row === undefined ? [] : fieldsOfBoth(row, next).map((name) => hashOfField(row, name)));

@@ -152,14 +152,18 @@ function noteNeeds(
 function noteRows<A extends AppDefinition>(
   state: SpaceState<A>, entry: LogEntry, run: Execution,
 ): void {
-  const { inserts, edits } = entry.update = withEditedRows(entry.update, run, state);
+  const { inserts, edits, context } = entry.update = withEditedRows(entry.update, run, state);
   if (edits) entry.missed = NONE_MISSED;
-  if ((inserts?.length ?? 0) + (edits?.length ?? 0) > ROWS_SURELY_FIT) mustFit(entry.update);
+  const rows = (inserts?.length ?? 0) + (edits?.length ?? 0);
+  const fields = context.replaced?.reduce((sum, row) => sum + (row[4]?.length ?? 0), 0) ?? 0;
+  if (rows > ROWS_SURELY_FIT || fields > FIELDS_SURELY_FIT) mustFit(entry.update);
 }
 
 const NONE_MISSED: readonly number[] = [];
 /** The envelope of an update has room to name this many rows. */
 const ROWS_SURELY_FIT = 32;
+/** It also has room for this many fields of replaced rows, with their earlier values. */
+const FIELDS_SURELY_FIT = 128;
 
 /**
  * Removes what the schema has stripped from the arguments of a new update. A value stays if a row

@@ -6,12 +6,13 @@
  *   happened to its id or to the history. But it fails once `server.after`, a migration, another
  *   tab or the rejection of an earlier update has made the row differ.
  * - Only the author's device has written the row since then. The commits show that while they are
- *   kept, and afterwards it is known only if no other device has written to the space.
+ *   kept, and afterwards it is known only if no other device has written to the space. The put must
+ *   also keep what the server has written for that device's pending updates (unseen-values.ts).
  */
 import {
   CHANGED_MEANWHILE, invariant, isBuiltIn, lastSeenCsn, limits, profileOf, quickHash, rowHash,
-  sameValue, wasCommitted, type CommitEntry, type Effect, type Reader, type ReplicaId, type SpaceId,
-  type Update,
+  sameValue, wasCommitted, type BlindPut, type CommitEntry, type Effect, type Reader,
+  type ReplicaId, type SpaceId, type Update,
 } from '@oxbow/sdk/internal';
 import type { Sight, Visit } from '../../transactions/message.js';
 import type { Author } from '../ledger/author.js';
@@ -22,6 +23,7 @@ import { asClaimed } from '../ledger/unproved-ids.js';
 import { isOfDevice, type Commits, type Write } from '../ledger/writes.js';
 import { historyKnownBy } from '../store/erasure.js';
 import { RowWriters } from './row-writers.js';
+import { erasesUnseenValue } from './unseen-values.js';
 
 export const ERASES_UNSEEN = {
   code: CHANGED_MEANWHILE,
@@ -66,25 +68,28 @@ export class UnseenWrites {
   }
 
   /** True if these blind puts of an update of this space would erase an unseen write here. */
-  areErasedBy(update: Update, puts: readonly Effect[] | undefined): boolean {
+  areErasedBy(update: Update, puts: readonly BlindPut[] | undefined): boolean {
     if (puts === undefined) return false;
     return this.#erases(this.#sightOf(update, this.#parts.space), puts);
   }
 
   /** Adds what another space needs in order to judge the blind puts of an update of this one. */
-  withSight(visit: Visit, space: SpaceId, update: Update, puts?: readonly Effect[]): Visit {
+  withSight(visit: Visit, space: SpaceId, update: Update, puts?: readonly BlindPut[]): Visit {
     if (puts === undefined) return visit;
     const { overwrites, spaces = {} } = update.context;
     if (overwrites === true && !Object.hasOwn(spaces, space)) return visit;
-    const keys = puts.map(({ table, key }) => [table, key] as const);
+    const keys = puts.map(({ table, key, rewritten }) => ({ table, key, rewritten }));
     return { ...visit, sight: { ...this.#sightOf(update, space), puts: keys } };
   }
 
   /** True if an update of another space would erase an unseen write here. */
   areErasedByPart(effects: readonly Effect[], sight: Sight | undefined): boolean {
     if (sight === undefined) return false;
-    const blind = new Set(sight.puts.map(([table, key]) => `${table} ${key}`));
-    return this.#erases(sight, effects.filter(({ table, key }) => blind.has(`${table} ${key}`)));
+    const blind = new Map(sight.puts.map((put) => [`${put.table} ${put.key}`, put]));
+    return this.#erases(sight, effects.flatMap(({ table, key, row }) => {
+      const put = blind.get(`${table} ${key}`);
+      return put === undefined ? [] : { ...put, row };
+    }));
   }
 
   #sightOf(update: Update, space: SpaceId): Omit<Sight, 'puts'> {
@@ -110,7 +115,7 @@ export class UnseenWrites {
     return isCopied ? undefined : formerly.replica;
   }
 
-  #erases(sight: Omit<Sight, 'puts'>, puts: readonly Effect[]): boolean {
+  #erases(sight: Omit<Sight, 'puts'>, puts: readonly BlindPut[]): boolean {
     const { space, history, rows, commits } = this.#parts;
     // After a restore, the same numbers belong to other commits.
     const isSameHistory = (sight.history ?? history) === history;
@@ -125,11 +130,12 @@ export class UnseenWrites {
         // A full list may have had no room for a row that the author saw.
         if (seen === undefined && replaced.length < limits.replacedMax) return false;
       } else if (seen?.[1] === quickHash(present) || sameValue(put.row, present)) return false;
+      else if (seen !== undefined && erasesUnseenValue(put, present, seen)) return true;
       const csn = isSameHistory ? seen?.[2] ?? sight.csn : 0;
       const profile = profileOf(sight.replica);
       const isUnseen = (write: Write): boolean => write.csn > csn && !isOfDevice(profile, write)
         && (write.replica === undefined || write.replica !== sight.formerReplica)
-        && (write.name === undefined || seen?.includes(write.name, 3) !== true);
+        && (write.name === undefined || seen?.[3]?.includes(write.name) !== true);
       if (!this.lastWriters.list.some(isUnseen)) return false;
       const writes = (this.#rowWriters ??= new RowWriters(commits, csn)).after(csn, put);
       return writes?.some(isUnseen) ?? (present ?? seen) !== undefined;
