@@ -152,6 +152,16 @@ describe('a put of a row that a teammate has changed', () => {
     expect(await onServer(anns)).toBeUndefined();
   });
 
+  test('is rejected in a chain after the commits are gone, although it sets that field itself', async () => {
+    const { anns, ben, bens, pushOutCommits } = await office(SHORT_LOG);
+    bens.mutate.tick('a');
+    bens.mutate.saveStamped({ ...BENS, isDone: true });
+    await anns.mutate.save(ANNS).until('decided');
+    await pushOutCommits();
+    await comeBack(ben, bens);
+    expect(codesIn(bens)).toEqual(['changed-meanwhile']);
+  });
+
   test('is applied with `overwrite`, or if the rows are equal', async () => {
     const { anns, ben, bens } = await office();
     bens.mutate.save(ANNS);
@@ -317,6 +327,16 @@ describe('a put of a row that nobody else has changed is applied', () => {
     const { anns, ben, bens } = await office(SHORT_LOG);
     for (let n = 0; n < 40; n++) bens.mutate.saveStamped({ ...BENS, rank: n });
     await anns.mutate.saveStamped({ id: 'other', title: '' }).until('decided');
+    await comeBack(ben, bens);
+    expect(codesIn(bens)).toEqual([]);
+  });
+
+  test('after teammates have pushed all commits out of the log, although `server.after` stamps it', async () => {
+    const { ben, bens, pushOutCommits } = await office(SHORT_LOG);
+    for (let n = 0; n < 20; n++) bens.mutate.saveStamped({ ...BENS, rank: n });
+    bens.mutate.tick('a');
+    bens.mutate.saveStamped({ ...BENS, rank: 19, isDone: false });
+    await pushOutCommits();
     await comeBack(ben, bens);
     expect(codesIn(bens)).toEqual([]);
   });

@@ -24,6 +24,13 @@ export function erasesUnseenValue(put: BlindPut, present: Row, seen: ReplacedRow
     !wasSeen(present, name) && (fieldOf(row, name) === undefined || wasSeen(row, name)));
 }
 
+/** True if each value that the put replaces is provably the one that its author saw last. */
+export function replacesOnlyShown(put: BlindPut, present: Row, seen: ReplacedRow): boolean {
+  const [, , , , shown] = seen;
+  return shown !== undefined
+    && fieldsChangedBy(put, present).every((name) => hasHash(shown, hashOfField(present, name)));
+}
+
 /** It leaves out the fields that an `update` has set, because those are written on purpose. */
 function fieldsChangedBy(put: BlindPut, present: Row): string[] {
   const row = rowOf(put);

@@ -8,6 +8,8 @@
  * - Only the author's device has written the row since then. The commits show that while they are
  *   kept, and afterwards it is known only if no other device has written to the space. The put must
  *   also keep what the server has written for that device's pending updates (unseen-values.ts).
+ *
+ * If the commits are gone, it is also enough that each field which the put changes is as shown.
  */
 import {
   CHANGED_MEANWHILE, invariant, isBuiltIn, lastSeenCsn, limits, profileOf, quickHash, rowHash,
@@ -23,7 +25,7 @@ import { asClaimed } from '../ledger/unproved-ids.js';
 import { isOfDevice, type Commits, type Write } from '../ledger/writes.js';
 import { historyKnownBy } from '../store/erasure.js';
 import { RowWriters } from './row-writers.js';
-import { erasesUnseenValue } from './unseen-values.js';
+import { erasesUnseenValue, replacesOnlyShown } from './unseen-values.js';
 
 export const ERASES_UNSEEN = {
   code: CHANGED_MEANWHILE,
@@ -138,7 +140,9 @@ export class UnseenWrites {
         && (write.name === undefined || seen?.[3]?.includes(write.name) !== true);
       if (!this.lastWriters.list.some(isUnseen)) return false;
       const writes = (this.#rowWriters ??= new RowWriters(commits, csn)).after(csn, put);
-      return writes?.some(isUnseen) ?? (present ?? seen) !== undefined;
+      if (writes !== undefined) return writes.some(isUnseen);
+      if (present === undefined) return seen !== undefined;
+      return seen === undefined || !replacesOnlyShown(put, present, seen);
     });
   }
 }
