@@ -70,6 +70,14 @@ export const CONSTRAINT_BUGS: readonly PlantedBug[] = [
     put: 'return true;',
   },
   {
+    name: 'stand-ins-do-not-count',
+    what: 'the edits of a counter are refused although the next update has made up for its rejected insert',
+    breaks: NO_FALSE_CONFLICT, home,
+    file: 'packages/server/src/space/ledger/corrections.ts',
+    find: ' && !wasMadeByStandIn(edit, rows)',
+    put: '',
+  },
+  {
     name: 'correction-refuses-every-edit',
     what: 'an edit is refused although it has named the key that its insert has got in a rebase',
     breaks: NO_FALSE_CONFLICT, home,

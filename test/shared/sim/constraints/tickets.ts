@@ -35,7 +35,13 @@ interface Stamp {
   readonly meant: number;
 }
 
-export const ticketTables = { ticket: table<Ticket>()({ key: 'id' }) };
+/** A counter that only one replica writes, and that is inserted by whichever call finds none. */
+interface Tally {
+  readonly id: string;
+  readonly count: number;
+}
+
+export const ticketTables = { ticket: table<Ticket>()({ key: 'id' }), tally: table<Tally>()({ key: 'id' }) };
 export type TicketTables = typeof ticketTables;
 
 function issue(tx: Tx<TicketTables>, { wish }: Issue, home: string): void {
@@ -52,6 +58,15 @@ const server = { check: (_tx: unknown, { isRefused }: Issue) => !isRefused || re
 export const ticketMutations = {
   issue: define({ args: unchecked<Issue>(), apply: (tx, args, { space }) => issue(tx, args, space), server }),
   stamp: define({ args: unchecked<Stamp>(), apply: (tx, args, { space }) => stamp(tx, args, space) }),
+  tally: define({
+    args: unchecked<Issue & { id: string }>(),
+    apply(tx, { id }) {
+      const tally = tx.tally.get(id);
+      if (tally === undefined) tx.tally.insert({ id, count: 1 });
+      else tx.tally.update(id, { count: tally.count + 1 });
+    },
+    server,
+  }),
   issueThere: define({
     args: unchecked<Issue & { to: string }>(),
     spaces: ({ to }) => [to],
@@ -65,13 +80,16 @@ export const ticketMutations = {
   }),
 };
 
-/** Stamps a pending ticket of this space or of another open one, or else issues a new one. */
+/** Stamps a pending ticket of any open space, issues a new one, or adds to a tally. */
 export function drawTicket(
   random: Random, replica: SpaceReplica<typeof app>, spaces: readonly string[],
 ): { readonly name: string; readonly args: unknown } {
-  const { space: home, layers } = replica.insides.state;
+  const { space: home, layers, ids, nextSeq } = replica.insides.state;
   const to = random.chance(0.7) ? home : random.pick(spaces);
   const wish = random.uint32();
+  if (random.chance(0.3)) {
+    return { name: 'tally', args: { wish, isRefused: random.chance(0.3), id: `${ids.replica} ${Math.floor(nextSeq / 32)}` } };
+  }
   const where = to === home ? {} : { to };
   const suffix = to === home ? '' : 'There';
   // reason: the names of the swarm's spaces are valid IDs.
@@ -91,7 +109,18 @@ const isMisplaced = ({ maker, meant = maker }: Ticket): boolean => meant !== mak
 /** `deeds` counts what the commits have met. */
 export function checkTickets(truth: Truth, space: string, deeds: Record<string, number>): void {
   const tickets = new Map<string, Ticket>();
-  for (const { csn, body, outcome, effects } of truth.entries) {
+  /** For each tally, the replicas that have written it. A reissued update may be that of a copy. */
+  const talliers = new Map<unknown, Set<string>>();
+  for (const { csn, id: { replica }, body, outcome, effects } of truth.entries) {
+    if (body?.name === 'tally' && body.args !== null) {
+      // reason: these are the arguments of `tally`.
+      const { id } = body.args as Tally;
+      const writers = talliers.get(id) ?? new Set();
+      if (outcome.kind !== 'rejected') talliers.set(id, writers.add(body.formerly ? 'unknown' : replica));
+      else if (outcome.code === 'row-not-inserted' && !body.formerly && [...writers].every((one) => one === replica)) {
+        throw new Violation(NO_FALSE_CONFLICT, `${space} ${csn} for the tally ${id}`);
+      }
+    }
     for (const { table: name, row } of effects) {
       if (name !== 'ticket' || row === null) continue;
       // reason: this is a row of that table.
