@@ -6,7 +6,7 @@
  * A product that refused every save would pass that. So no save may be refused either if the sheet
  * is still the one that its author saw.
  */
-import { keyText, updateKey, type CommitEntry } from '@oxbow/sdk/internal';
+import { keyText, profileOf, updateKey, type CommitEntry } from '@oxbow/sdk/internal';
 import { canonical, Violation, type Truth } from '../checks/checkers.js';
 import type { Save, Sheet } from './app.js';
 
@@ -30,6 +30,8 @@ export function checkSaves(
   const sheets = new Map<string, Sheet>();
   /** The user whose change has brought each mark into its sheet. */
   const owners = new Map<number, string | null>();
+  /** The devices of the marks that were made before a sign-in, which belong to their later user. */
+  const guests = new Map<number, string>();
   /** The last commit of a stamped save, for each sheet. */
   const stampers = new Map<string, CommitEntry>();
   const isRetry = ({ of, body }: CommitEntry): boolean => (of === undefined ? body?.needs?.retries !== undefined
@@ -60,11 +62,16 @@ export function checkSaves(
       }
       if (sheet.stamp !== undefined) stampers.set(key, entry);
       sheets.set(key, sheet);
-      const erased = before.find((mark) => !sheet.marks.includes(mark) && owners.get(mark) !== sheet.by);
+      const device = profileOf((entry.of ?? entry).id.replica);
+      const erased = before.find((mark) =>
+        !sheet.marks.includes(mark) && owners.get(mark) !== sheet.by && guests.get(mark) !== device);
       if (erased !== undefined && !isRetry(entry)) {
         throw new Violation(KEPT, `${space} ${csn} by ${sheet.by} erases the mark ${erased} of ${owners.get(erased)} in ${sheet.id}`);
       }
-      for (const mark of sheet.marks) if (!before.includes(mark)) owners.set(mark, sheet.by);
+      for (const mark of sheet.marks.filter((one) => !before.includes(one))) {
+        owners.set(mark, sheet.by);
+        if (sheet.by === null) guests.set(mark, device);
+      }
       if (sheet.wasSaved && before.length > 0) count(entry.of ? 'saves in another space' : 'saves');
     }
   }
