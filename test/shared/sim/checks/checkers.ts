@@ -10,6 +10,7 @@ import {
   updateKey, type AppDefinition, type CommitEntry, type Effect, type ReplicaId, type Update,
   type UpdateId,
 } from '@oxbow/sdk/internal';
+import { isCorrection } from '../../../../packages/sdk/src/model/run/inserted-rows.js';
 import type { Transacted } from '../../../../packages/sdk/src/api/features.js';
 import { PARTNER_TABLE } from '../../../../packages/sdk/src/model/rows/partner-row.js';
 import { TRANSACTED_TABLE } from '../../../../packages/sdk/src/model/run/transact.js';
@@ -720,9 +721,11 @@ export function checkNoDoubleBooking(rows: RowsByTable, where: string): void {
 
 /**
  * Even a repeat notes which updates its author had seen, because the author's next updates don't
- * name them again (`Overtaken.bequeathing`). Writing that note also deletes expired rows.
+ * name them again (`Overtaken.bequeathing`). Writing that note also deletes expired rows. A second
+ * retry also gets a correction, which says that it has inserted nothing.
  */
-export function changesNothing({ id, effects }: CommitEntry): boolean {
+export function changesNothing({ id, effects: all }: CommitEntry): boolean {
+  const effects = all.filter((effect) => !isCorrection(effect));
   const [note, ...expired] = effects;
   if (note === undefined) return true;
   return String(keyValue(note.key)).endsWith(`/.used.behind.${id.replica}`)
