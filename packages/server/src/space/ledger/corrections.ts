@@ -89,12 +89,15 @@ export class Corrections {
   /** An edit gets a conflict without such a row, so deleting one leaves nothing behind. */
   #rowsOfStandIn({ id: { replica } }: Update, edits: readonly EditedRow[]): Effect[] {
     const { rows, nextCsn } = this.#parts;
-    return Array.from(Map.groupBy(edits, standInKey), ([key, ofInsert]) => {
+    const made = new Map<KeyText, Set<unknown>>();
+    for (const edit of edits) {
+      const key = standInKey(edit);
       const { madeInstead: earlier } = rows.row(OUTCOME_TABLE, key) ?? {};
-      const all = new Set<unknown>(Array.isArray(earlier) ? earlier : []);
-      for (const { row } of ofInsert) all.add(row);
-      return { table: OUTCOME_TABLE, key, row: { csn: nextCsn(), replica, madeInstead: [...all] } };
-    });
+      const all = made.get(key) ?? new Set<unknown>(Array.isArray(earlier) ? earlier : []);
+      made.set(key, all.add(edit.row));
+    }
+    return Array.from(made, ([key, all]) =>
+      ({ table: OUTCOME_TABLE, key, row: { csn: nextCsn(), replica, madeInstead: [...all] } }));
   }
 
   #correctionOf(update: Update, user: string | null, result: Result): Effect | undefined {
