@@ -190,6 +190,15 @@ const bugs: readonly CombinedBug[] = [
     put: 'false',
   },
   {
+    name: 'any-mutation-reaches-homes',
+    what: 'the right `w` to all homes counts for the mutations of the app',
+    breaks: "an app's mutation reaches no home or workspace of a stranger",
+    features: ['workspaces'],
+    file: 'packages/server/src/space/decision.ts',
+    find: 'narrowed(given(space, ask), app, space, update.name)',
+    put: 'given(space, ask)',
+  },
+  {
     name: 'last-manager-leaves',
     what: 'the only manager of a workspace can leave it',
     breaks: 'a workspace keeps a manager',

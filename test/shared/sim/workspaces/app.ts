@@ -1,5 +1,5 @@
 /** The app of a run with workspaces, and the spaces of its one workspace. */
-import { defineApp } from '@oxbow/sdk/internal';
+import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/internal';
 import { defineWorkspaces, homeSpace, workspaceSpace } from '@oxbow/sdk/workspaces';
 import { workspaceId } from '../../../../packages/sdk/src/features/workspaces/machine/spaces.js';
 import type { app } from '../clients/app.js';
@@ -23,9 +23,24 @@ const { tables, mutations, access } = defineWorkspaces({ roles: ROLES, invitatio
 
 export type WorkspaceTables = typeof tables;
 
+const memo = table<{ readonly id: string }>()({ key: 'id' });
+const define = mutation<WorkspaceTables & { memo: typeof memo }>();
+
+/** The obvious code of an app, without any rule. */
+const careless = {
+  leaveMemo: define({
+    args: unchecked<{ to: string }>(),
+    spaces: ({ to }) => [to],
+    apply: (tx, { to }) => tx.in(to).memo.put({ id: tx.user ?? '' }, { overwrite: true }),
+  }),
+};
+
 /** Workspaces bring their own table `member`, so they cannot meet the rule of members.ts. */
 export function withWorkspaces(base: typeof app): typeof app {
-  const added = defineApp({ name: base.name, version: base.version, access, tables: { ...base.tables, ...tables }, mutations });
+  const added = defineApp({
+    name: base.name, version: base.version, access,
+    tables: { ...base.tables, ...tables, memo }, mutations: { ...mutations, ...careless },
+  });
   // reason: it has all tables and mutations of `base`, and only the staff use the table `member`.
   return { ...added, definitions: new Map([...base.definitions, ...added.definitions]) } as unknown as typeof app;
 }

@@ -14,6 +14,7 @@ const BY_INVITATION = 'a stranger joins a workspace only by a valid invitation, 
 const BY_MANAGER = 'only a manager changes the members and invitations of a workspace';
 const SERVER_CLOCK = "the server's clock decides when an invitation ends";
 const ONCE = 'a restore revives no invitation that was used';
+const NO_STRANGER = "an app's mutation reaches no home or workspace of a stranger";
 const WORK_FIRST = 'what a member wrote before giving up access is committed first';
 
 /** A call of a mutation. Its author, name and time tell its commit, even under a new id. */
@@ -59,6 +60,7 @@ export class WorkspaceChecks {
   /** Call this for each commit. After a restore, the commits of the backup come again. */
   chosen(space: string, entry: CommitEntry): void {
     this.#checkDeparture(space, entry);
+    this.#checkMemo(space, entry);
     if ((space !== MEMBERS_SPACE && space !== CONTENT_SPACE) || this.#events.has(entry)) return;
     const { world } = this.#setting;
     const event = world.events;
@@ -94,6 +96,14 @@ export class WorkspaceChecks {
       if (entries.some((entry) => entry.user === user && entry.body?.at === at)) continue;
       throw new Violation(WORK_FIRST, `${body?.name} of ${user} has overtaken ${name} at ${at}`);
     }
+  }
+
+  /** Nobody leaves a memo in their own home. */
+  #checkMemo(space: string, { csn, of, effects }: CommitEntry): void {
+    const author = STAFF.find((user) => homeSpace(user) === of?.space);
+    if (author === undefined || !effects.some(({ table }) => table === 'memo')) return;
+    if (space === MEMBERS_SPACE && this.#roleAt(csn - 1, author) !== undefined) return;
+    throw new Violation(NO_STRANGER, `commit ${csn} of '${space}' has a memo of ${author}`);
   }
 
   #checkChange(entry: CommitEntry): void {

@@ -33,6 +33,7 @@ export class StaffDevice {
   readonly #parts: StaffParts;
   readonly #random: Random;
   readonly #departures: Random;
+  readonly #trespasses: Random;
   readonly #disk: ProgramDisk;
   readonly #home: string;
   #host: ReplicaHost<typeof app> | undefined;
@@ -43,6 +44,7 @@ export class StaffDevice {
     this.#parts = parts;
     this.#random = seeds.fork(name);
     this.#departures = seeds.fork(`departures of ${name}`);
+    this.#trespasses = seeds.fork(`trespasses of ${name}`);
     this.#home = homeSpace(name);
     this.process = new Process(world, name, this.#random.pick([-SKEW_MS, SKEW_MS]));
     this.#disk = new ProgramDisk(world, this.process, { random: this.#random.fork('disk'), faults: { ...programs.disk, broken: 0 } });
@@ -133,6 +135,14 @@ export class StaffDevice {
         this.#mutate(MEMBERS_SPACE, 'renameWorkspace', { name: `Studio ${random.uint32()}` });
         return this.#mutate(MEMBERS_SPACE, 'refreshHomes', { workspace, homes: STAFF.map(homeSpace) });
     }
+  }
+
+  /** Points a mutation of the app at what only the mutations of workspaces may change. */
+  trespass(): void {
+    if (!this.#isOpen) return;
+    const random = this.#trespasses;
+    const others = STAFF.map(homeSpace).filter((home) => home !== this.#home);
+    this.#mutate(this.#home, 'leaveMemo', { to: random.pick([...others, MEMBERS_SPACE]) });
   }
 
   /** Opens any link. It may be used, revoked, expired, or not committed yet. */

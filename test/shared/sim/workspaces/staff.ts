@@ -7,6 +7,7 @@ import { StaffDevice } from './staff-device.js';
 
 const ACT_EVERY_MS = 250;
 const DEPART_EVERY_MS = 1_500;
+const TRESPASS_EVERY_MS = 2_000;
 const CRASH_EVERY_MS = 8_000;
 const OFFLINE_EVERY_MS = 6_000;
 const RESTED_MS = 120_000;
@@ -18,6 +19,7 @@ export class Staff implements Part {
   readonly #turmoil: Turmoil;
   /** In half of the runs, users also leave, step down, rename and delete. */
   readonly #departures: Turmoil | undefined;
+  readonly #trespasses: Turmoil;
   readonly #devices: readonly StaffDevice[];
 
   constructor(setting: Setting) {
@@ -25,6 +27,7 @@ export class Staff implements Part {
     this.#turmoil = new Turmoil(setting.world, setting.seeds.fork('faults of staff'));
     const departures = setting.seeds.fork('departures');
     this.#departures = departures.chance(0.5) ? new Turmoil(setting.world, departures) : undefined;
+    this.#trespasses = new Turmoil(setting.world, setting.seeds.fork('trespasses'));
     this.checks = new WorkspaceChecks(setting);
     const parts = { setting, checks: this.checks, secrets: [] };
     this.#devices = STAFF.map((name) => new StaffDevice(name, parts));
@@ -36,6 +39,7 @@ export class Staff implements Part {
       device.start();
       turmoil.every(ACT_EVERY_MS, () => device.act());
       this.#departures?.every(DEPART_EVERY_MS, () => device.depart());
+      this.#trespasses.every(TRESPASS_EVERY_MS, () => device.trespass());
       turmoil.every(CRASH_EVERY_MS, () => {
         if (!device.process.isAlive) return;
         device.crash();
@@ -51,6 +55,7 @@ export class Staff implements Part {
   heal(): void {
     this.#turmoil.end();
     this.#departures?.end();
+    this.#trespasses.end();
     for (const device of this.#devices) {
       if (!device.process.isAlive) device.start();
       device.setOnline(true);

@@ -50,6 +50,7 @@ function putAnswer(tx: Tx<Tables>, { note, ...answer }: Answered) {
 
 const links = defineInvitations({
   roles: ROLES,
+  reachHomes: ['invite', 'remove'],
   join: (home: Tx<Tables>, { workspace, ...member }) => {
     const there = home.in(siteSpace(workspace));
     const site = there.site.get(workspace);
@@ -72,8 +73,8 @@ export const inspections = defineApp({
   // the rows change.
   access: {
     from: membersSpaceOf,
-    right: (tx, user, space) =>
-      memberRight(ROLES, tx, user) ?? (tx.staff.has(user) ? 'r' : links.guestRight(tx, space)),
+    right: (tx, user, space, via) =>
+      memberRight(ROLES, tx, user) ?? (tx.staff.has(user) ? 'r' : links.guestRight(tx, space, via)),
   },
 
   mutations: {

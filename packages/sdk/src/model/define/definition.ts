@@ -120,6 +120,12 @@ export interface MutationDefinition {
    * @hidden
    */
   readonly endsAccessTo?: (other: string, args: Value, home: string) => boolean;
+  /**
+   * Only for mutations of this package. Returns false if the right `w` to `space` must not count
+   * for another `mutation` of the app or, without one, for its named queries.
+   * @hidden
+   */
+  readonly allowsWriteOnly?: (space: string, mutation?: string) => boolean;
   /** Only for `textMutation`: the table of its texts. @hidden */
   readonly text?: { readonly table: string };
   /** Set by a feature on its own mutations. @hidden */

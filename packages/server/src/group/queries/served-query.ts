@@ -24,6 +24,7 @@ import { SPACE_MOVED } from '../../clients/refused.js';
 import type { SpaceActor } from '../../space/actor.js';
 import { includesRead } from '../../space/running/right.js';
 import { claimsIn } from '../../space/running/server-context.js';
+import { narrowed } from '../../space/running/write-only.js';
 import { uptimeMs } from '../parts/config.js';
 import type { BarrierReader } from '../reads/barriers.js';
 import type { Guest } from '../spaces/space-directory.js';
@@ -155,8 +156,9 @@ export class ServedQuery implements ScheduledQuery, QueuedTask, Reading, Guest, 
   }
 
   get #mayRun(): boolean {
-    const right = this.#right?.value ?? 'none';
-    const { server } = queryOf(this.#queries.parts.node.config.app, this.question.name);
+    const { app } = this.#queries.parts.node.config;
+    const right = narrowed(this.#right?.value ?? 'none', app, this.space);
+    const { server } = queryOf(app, this.question.name);
     return includesRead(right) || (right === 'w' && server?.authorize !== undefined);
   }
 

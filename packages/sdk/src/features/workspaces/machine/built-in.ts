@@ -1,10 +1,22 @@
 /**
  * Marks the tables and mutations of workspaces as Oxbow's own, which their plain names don't show.
- * `oxbow check` would otherwise ask the app's author about schemas that they didn't write.
+ * `oxbow check` would otherwise ask the app's author about schemas that they didn't write, and the
+ * server couldn't tell which mutations may reach the homes of other users.
  */
+import { OxbowError } from '../../../protocol/index.js';
+import { isHomeSpace } from './spaces.js';
 
-/** A mutation is a function that returns its definition. */
-export function builtIn<T extends object>(part: T): T {
-  Object.assign(part instanceof Function ? part() : part, { isBuiltIn: true });
-  return part;
+export const builtIn = <T extends object>(table: T): T => Object.assign(table, { isBuiltIn: true });
+
+/** Each mutation carries the limit for homes, because an app may pick some. Errors: `bad-app`. */
+export function markMutations(mutations: object, reachHomes: readonly string[] = []): void {
+  if (!Array.isArray(reachHomes)) {
+    throw new OxbowError('bad-app', 'Give `reachHomes` as a list of the names of your mutations.');
+  }
+  const allowsWriteOnly = (space: string, mutation?: string): boolean =>
+    !isHomeSpace(space) || reachHomes.includes(mutation);
+  // A mutation is a function that returns its definition.
+  for (const mutation of Object.values(mutations)) {
+    Object.assign(mutation(), { isBuiltIn: true, allowsWriteOnly });
+  }
 }

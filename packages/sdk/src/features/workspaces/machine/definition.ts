@@ -1,14 +1,14 @@
 /**
  * Workspaces on rights from rows. A founder and a guest must write their row in `member` before
  * that row gives them a right. So they call the mutation in their own home, and `access` gives
- * strangers the right `w` to the members' space while it is empty or has an invitation. The content
- * lies in other spaces, to which a stranger never has a right.
+ * strangers the right `w` to the members' space while it is empty or has an invitation, but only
+ * for the mutations of this file. The content lies in other spaces, which a stranger never reaches.
  *
  * Those who give up their right, by leaving or deleting, also call the mutation in their home. In
  * the members' space they would never receive the commit.
  */
 import { mutation, reject, type ReadTx, type Rejection, type Tx } from '../../../model/index.js';
-import { builtIn } from './built-in.js';
+import { builtIn, markMutations } from './built-in.js';
 import { fields, isName, isToken } from './fields.js';
 import { addToHome, HOMES_PER_UPDATE_MAX, removeFromHome } from './homes.js';
 import { defineInvitations, mustBeHome, revokeAllOf } from './invitations.js';
@@ -42,6 +42,11 @@ export interface WorkspacesOptions<Role extends string> {
   readonly roles: Roles<Role>;
   /** How long an invitation can be accepted. Default: 7. */
   readonly invitationDays?: number;
+  /**
+   * The names of your own mutations that may read and write the home of any user. Each of them must
+   * check whose home that is. Default: none.
+   */
+  readonly reachHomes?: readonly string[];
 }
 
 /**
@@ -65,7 +70,9 @@ export interface WorkspacesOptions<Role extends string> {
  * ```
  */
 export function defineWorkspaces<Role extends string>(options: WorkspacesOptions<Role>) {
-  mustKnowOptions('defineWorkspaces', options, { roles: true, invitationDays: true }, 'bad-app');
+  mustKnowOptions('defineWorkspaces', options, {
+    roles: true, invitationDays: true, reachHomes: true,
+  }, 'bad-app');
   const { roles } = options;
   const founder = mustHaveManager(roles);
   const tables = workspaceTables<Role>();
@@ -232,12 +239,13 @@ export function defineWorkspaces<Role extends string>(options: WorkspacesOptions
       if (tx.member.has(user)) return memberRight(roles, tx, user);
       // Strangers write here only from their homes. For anything else they get no answer, so that
       // an app can add its own readers with `??`.
-      if (!isMembersSpace || mutationName === undefined) return undefined;
-      if (workspace !== undefined) return invitations.guestRight(tx, space);
+      if (!isMembersSpace || !Object.hasOwn(mutations, mutationName ?? '')) return undefined;
+      if (workspace !== undefined) return invitations.guestRight(tx, space, mutationName);
       // Only founding needs a derived id, so an imported workspace can keep the one that it had.
       return isWorkspaceId(id) ? 'w' : undefined;
     },
   };
-  Object.values({ ...tables, ...mutations }).forEach(builtIn);
+  Object.values(tables).forEach(builtIn);
+  markMutations(mutations, options.reachHomes);
   return { roles, tables, mutations, access };
 }

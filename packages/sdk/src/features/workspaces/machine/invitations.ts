@@ -5,7 +5,7 @@ import {
 } from '../../../model/index.js';
 import { isRecoveringHistory, OxbowError } from '../../../protocol/index.js';
 import { mustKnowOptions } from '../../../protocol/data/known-options.js';
-import { builtIn } from './built-in.js';
+import { builtIn, markMutations } from './built-in.js';
 import { fields, isName, isToken } from './fields.js';
 import { isRoleOf, mustHaveManager, mustManage, type MembersTx, type Roles } from './roles.js';
 import {
@@ -39,6 +39,11 @@ export interface InvitationsOptions<Role extends string, AppTx> {
   readonly roles: Roles<Role>;
   /** How long an invitation can be accepted. Default: 7. */
   readonly invitationDays?: number;
+  /**
+   * The names of your own mutations that may read and write the home of any user. Each of them must
+   * check whose home that is. Default: none.
+   */
+  readonly reachHomes?: readonly string[];
   /** Writes the member's rows. It runs on the server, and `tx` is that of the guest's home. */
   readonly join: (tx: AppTx, guest: Guest<Role>) => Rejection | void;
   /** Runs instead of `join` if the guest is a member already. It can repair the guest's home. */
@@ -91,7 +96,7 @@ export function defineInvitations<Role extends string, AppTx>(
   options: InvitationsOptions<Role, AppTx>,
 ) {
   mustKnowOptions('defineInvitations', options, {
-    roles: true, invitationDays: true, join: true, rejoin: true,
+    roles: true, invitationDays: true, reachHomes: true, join: true, rejoin: true,
   }, 'bad-app');
   const { roles, join, rejoin, invitationDays = 7 } = options;
   mustHaveManager(roles);
@@ -150,12 +155,23 @@ export function defineInvitations<Role extends string, AppTx>(
       },
     }),
   };
-  Object.values(mutations).forEach(builtIn);
+  markMutations(mutations, options.reachHomes);
   return {
     mutations,
-    /** The answer of `access.right` for a stranger: `w` to a members' space with an invitation. */
-    guestRight: (tx: Pick<ReadTx<Tables>, 'invitation'>, space: string): 'w' | undefined =>
-      (space === membersSpaceOf(space) && !tx.invitation.scan().none() ? 'w' : undefined),
+    /**
+     * The answer of `access.right` for a stranger: `w` for `acceptInvitation` alone, to a members'
+     * space with an invitation. Pass on the last two parameters of `right`. Errors: `bad-app`.
+     */
+    guestRight(
+      tx: Pick<ReadTx<Tables>, 'invitation'>, ...asked: [space: string, via: string | undefined]
+    ): 'w' | undefined {
+      if (asked.length < 2) {
+        throw new OxbowError('bad-app', 'Pass the fourth parameter of `access.right` on: guestRight(tx, space, via).');
+      }
+      const [space, via] = asked;
+      if (via !== 'acceptInvitation' || space !== membersSpaceOf(space)) return undefined;
+      return tx.invitation.scan().none() ? undefined : 'w';
+    },
     /** Call it when a user stops managing, who could otherwise come back with a link. */
     revokeAllOf,
   };

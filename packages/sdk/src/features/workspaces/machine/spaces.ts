@@ -42,7 +42,8 @@ export const membersSpaceOf = (space: string): string => space.replace(/\/.*/, '
 /** The `spaces` of a user's token. They never change, because `ask` leaves the answer to rows. */
 export const workspaceRights = (user: string): Record<string, 'rw' | 'w' | 'ask'> => ({
   [homeSpace(user)]: 'rw',
-  // A manager who removes a member also writes the home of that member.
+  // A manager who removes a member also writes the home of that member. The server lets this right
+  // count only for the mutations of workspaces, and for those in `reachHomes`.
   'home/*': 'w',
   '{*': 'ask',
 });
