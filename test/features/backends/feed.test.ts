@@ -26,10 +26,16 @@ const appOf = (version: 1 | 2) => defineApp({
   },
   mutations: {
     ...coordination.mutations,
-    put: mutation({ args: unchecked<Card>(), apply: (tx, card) => tx.card.put(card, { overwrite: true }) }),
-    remove: mutation({ args: unchecked<Pick<Card, 'id'>>(), apply: (tx, { id }) => tx.card.delete(id) }),
+    put: mutation({
+      args: unchecked<Card>(), apply: (tx, card) => tx.card.put(card, { overwrite: true }),
+      server: { authorize: () => true },
+    }),
+    remove: mutation({
+      args: unchecked<Pick<Card, 'id'>>(), apply: (tx, { id }) => tx.card.delete(id),
+      server: { authorize: () => true },
+    }),
   },
-  access: { from: (space) => space.split('/')[0] ?? space, right: (tx, user) => (tx.card.has(user) ? 'r' : undefined) },
+  access: { tables: ['card'], from: (space) => space.split('/')[0] ?? space, right: (tx, user) => (tx.card.has(user) ? 'r' : undefined) },
 });
 /** Version 1 with one more table. */
 const withTags = defineApp({

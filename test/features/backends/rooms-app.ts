@@ -32,7 +32,7 @@ export const app = defineApp({
       server: { check: (tx, lock) => holds(tx.in(lock.locks), lock) || reject('lock-lost') },
     }),
   },
-  access: { from: (space) => space, right: () => 'rw' },
+  access: { tables: [], from: (space) => space, right: () => 'rw' },
 });
 
 export default app;

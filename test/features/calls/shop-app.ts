@@ -52,10 +52,14 @@ export const app = defineApp({
       apply: (tx, { value }) => tx.note.put({ id: tx.id(), value }),
     }),
     plan: mutation({ description: 'Stores a plan.', args: Plan, apply: (tx, value) => tx.note.put({ id: 'plan', value }, { overwrite: true }) }),
-    leave: mutation({ description: 'Ends the membership of the user.', apply: (tx) => void tx.member.delete(tx.user ?? '') }),
+    leave: mutation({
+      description: 'Ends the membership of the user.', apply: (tx) => void tx.member.delete(tx.user ?? ''),
+      server: { authorize: () => true },
+    }),
     invite: mutation({
       description: 'Gives a user a right.',
       args: z.object({ id: z.string(), right: z.enum(['r', 'w', 'rw']) }), apply: (tx, member) => tx.member.put(member, { overwrite: true }),
+      server: { authorize: () => true },
     }),
     hidden: mutation({ apply: (tx) => tx.note.put({ id: 'hidden', value: 1 }, { overwrite: true }) }),
   },
@@ -77,7 +81,7 @@ export const app = defineApp({
     filler: query({ description: 'Returns a long text.', args: z.number(), run: (_tx, chars) => ['x'.repeat(chars)] }),
     secret: query({ run: (tx) => tx.note.all() }),
   },
-  access: { from: (space) => space, right: (tx, user) => tx.member.get(user)?.right },
+  access: { tables: ['member'], from: (space) => space, right: (tx, user) => tx.member.get(user)?.right },
 });
 
 export default app;

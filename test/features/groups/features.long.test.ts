@@ -69,9 +69,11 @@ describe('in a group', () => {
     const room = await bob.replica.open('club/room');
     await eventually(() => room.health.stalled?.code).toBe('access-ended');
     await room.close();
-    await (await ann.replica.open('club')).mutate.put({ id: 'bob', title: 'rw' }).until('decided');
+    await (await ann.replica.open('club')).mutate.grant({ to: 'club', id: 'bob', title: 'rw' }).until('decided');
     const hall = await bob.replica.open('club/hall');
     expect(await hall.mutate.put({ id: 'a', title: 'a' }).until('committed')).toEqual({ kind: 'applied' });
+    expect(await hall.mutate.expel({ id: 'bob', from: 'club' }).until('decided'))
+      .toMatchObject({ detail: { code: 'authorize-missing' } });
   });
 
   it('the past and reports fail with history-off, and files with files-off', async () => {

@@ -42,10 +42,16 @@ describe.each([['production', false], ['development', true]])('in %s', (_, dev) 
     const app = defineApp({
       name: 'shop', version: 1,
       tables: { order: table<Order>()({ key: 'id' }) },
-      access: { from: (space) => space, right: (tx) => spoil(tx.order.get('access')) && 'rw' },
+      access: { tables: ['order'], from: (space) => space, right: (tx) => spoil(tx.order.get('access')) && 'rw' },
       mutations: {
-        add: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.order.put(order(id), { overwrite: true }) }),
-        note: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.order.update(id, { note: 'seen' }) }),
+        add: mutation({
+          args: unchecked<string>(), apply: (tx, id) => tx.order.put(order(id), { overwrite: true }),
+          server: { authorize: () => true },
+        }),
+        note: mutation({
+          args: unchecked<string>(), apply: (tx, id) => tx.order.update(id, { note: 'seen' }),
+          server: { authorize: () => true },
+        }),
         checked: mutation({
           check: (tx) => spoil(tx.order.get('check')),
           server: { check: (tx) => spoil(tx.order.get('server.check')) && reject('no') },

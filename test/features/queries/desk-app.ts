@@ -31,11 +31,12 @@ export const app = defineApp({
     person: mutation({
       args: unchecked<{ readonly id: string; readonly right?: 'r' | 'w' | 'rw' }>(),
       apply: (tx, { id, right }) => (right ? tx.person.put({ id, right }, { overwrite: true }) : tx.person.delete(id)),
+      server: { authorize: () => true },
     }),
     put: mutation({ args: unchecked<Ticket>(), apply: (tx, ticket) => tx.ticket.put(ticket, { overwrite: true }) }),
     remove: mutation({ args: z.string(), apply: (tx, id) => tx.ticket.delete(id) }),
   },
-  access: { from: () => '{desk}', right: (tx, user) => tx.person.get(user)?.right },
+  access: { tables: ['person'], from: () => '{desk}', right: (tx, user) => tx.person.get(user)?.right },
   queries: {
     search: query({
       args: z.object({ text: z.string().max(20) }),

@@ -38,10 +38,17 @@ const app = defineApp({
       args: unchecked<readonly Booking[]>(),
       apply: (tx, rows) => rows.forEach((row) => tx.booking.put(row, { overwrite: true })),
     }),
-    join: mutation({ args: z.string(), apply: (tx, id) => tx.member.put({ id }, { overwrite: true }) }),
-    leave: mutation({ args: z.string(), apply: (tx, id) => tx.member.delete(id) }),
+    join: mutation({
+      args: z.string(), apply: (tx, id) => tx.member.put({ id }, { overwrite: true }),
+      server: { authorize: () => true },
+    }),
+    leave: mutation({
+      args: z.string(), apply: (tx, id) => tx.member.delete(id),
+      server: { authorize: () => true },
+    }),
   },
   access: {
+    tables: ['member'],
     from: (space) => space.split('/')[0] ?? space,
     right: (tx, user) => (tx.member.has(user) ? 'r' : undefined),
   },

@@ -29,6 +29,8 @@ export const app = defineApp({
   tables: {
     ...coordination.tables,
     card: table<Card>()({ key: 'id' }), comment: table<Card>()({ key: 'id' }), purse: accounts.tables.purse,
+    /** The id is a user, and the title their right. */
+    member: table<Card>()({ key: 'id' }),
     room: table<{ id: string }>()({ key: 'id' }),
     booking: table<Booking>()({
       key: 'id', indexes: { bySlot: ['room', 'hour'] }, unique: ['bySlot'], references: { room: 'room' },
@@ -47,6 +49,18 @@ export const app = defineApp({
       args: unchecked<Card & { to: string }>(),
       spaces: ({ to }) => [to],
       apply: (tx, { to, id, title }) => tx.in(to).card.put({ id, title }, { overwrite: true }),
+    }),
+    grant: mutation({
+      args: unchecked<Card & { to: string }>(),
+      spaces: ({ to }) => [to],
+      apply: (tx, { to, id, title }) => tx.in(to).member.put({ id, title }, { overwrite: true }),
+      server: { authorize: () => true },
+    }),
+    /** It lacks the rule that a change of rights needs. */
+    expel: mutation({
+      args: unchecked<{ id: string; from: string }>(),
+      spaces: ({ from }) => [from],
+      apply: (tx, { id, from }) => tx.in(from).member.delete(id),
     }),
     move: mutation({
       args: unchecked<{ id: string; to: string }>(),
@@ -112,8 +126,9 @@ export const app = defineApp({
     money: report({ map: (tx, _args, emit) => emit('euros', eurosIn(tx)), reduce: (a, b) => a + b }),
   },
   access: {
+    tables: ['member'],
     from: (space) => space.split('/')[0] ?? space,
-    right: (tx, user) => (['r', 'w', 'rw'] as const).find((one) => one === tx.card.get(user)?.title),
+    right: (tx, user) => (['r', 'w', 'rw'] as const).find((one) => one === tx.member.get(user)?.title),
   },
 });
 

@@ -35,6 +35,7 @@ const app = defineApp({
           for (const user of users) tx.in(space).member.put({ user, name: user, role: 'admin' }, { overwrite: true });
         }
       },
+      server: { authorize: () => true },
     }),
   },
 });

@@ -13,9 +13,12 @@ const app = defineApp({
   name: 'notes', version: 1, tables,
   mutations: {
     add: mutation<typeof tables>()({ args: unchecked<number>(), apply: (tx, id) => tx.note.put({ id }, { overwrite: true }) }),
-    ban: mutation<typeof tables>()({ args: unchecked<string>(), apply: (tx, id) => tx.banned.put({ id }, { overwrite: true }) }),
+    ban: mutation<typeof tables>()({
+      args: unchecked<string>(), apply: (tx, id) => tx.banned.put({ id }, { overwrite: true }),
+      server: { authorize: () => true },
+    }),
   },
-  access: { from: (space) => space, right: (tx, user) => (tx.banned.has(user ?? '') ? undefined : 'rw') },
+  access: { tables: ['banned'], from: (space) => space, right: (tx, user) => (tx.banned.has(user ?? '') ? undefined : 'rw') },
 });
 
 /** The reads of a second tab: two for the stamp, four for the records, and two for the stamp. */

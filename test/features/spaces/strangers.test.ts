@@ -104,7 +104,11 @@ describe('an app with invitations and tables of its own', () => {
     name: 'notes', version: 1,
     tables: { ...tables, invitation: invitationTable<keyof typeof roles>() },
     mutations: { ...links.mutations, send, notify: send },
-    access: { from: (space) => space, right: (tx, _user, space, via) => links.guestRight(tx, space, via) },
+    access: {
+      tables: ['invitation'],
+      from: (space) => space,
+      right: (tx, _user, space, via) => links.guestRight(tx, space, via),
+    },
   });
 
   test('opens the homes only to `reachHomes`, and the members only to a guest who accepts', async () => {

@@ -111,7 +111,7 @@ describe('deleting', () => {
     const { site, ann, workspace } = await party();
     const before = await moment();
     await endOf(ann.home.mutate.deleteWorkspace({ workspace }));
-    await site.rewind(workspaceSpace(workspace), before);
+    await site.rewind(workspaceSpace(workspace), before, '--with-rights');
     site.maintain();
     await expect.poll(ann.listed, PATIENT).toEqual(['Party']);
     expect(await site.membersOf(workspace)).toEqual(['ann admin', 'bob member']);
@@ -179,7 +179,7 @@ describe('after a rewind or a restore', () => {
     members.mutate.revokeInvitation({ id });
     await endOf(members.mutate.setRole({ user: 'bob', role: 'admin' }));
     const bobs = await bob.invite(workspace, 'admin');
-    await site.rewind(`${workspaceSpace(workspace)}*`, before);
+    await site.rewind(`${workspaceSpace(workspace)}*`, before, '--with-rights');
 
     for (const link of [used, revoked, bobs]) expect(await eve.accept(link)).toBe('forbidden');
     // Her home still lists the workspace, and she can correct that without a backend.
@@ -199,11 +199,20 @@ describe('after a rewind or a restore', () => {
     expect(await eve.accept(await (await site.person('ann')).invite(workspace, 'member'))).toBe('applied');
   });
 
+  test('a plain rewind changes neither the members nor the homes', async () => {
+    const { site, ann, bob, workspace } = await party();
+    const before = await moment();
+    await endOf((await ann.members(workspace)).mutate.removeMember({ user: 'bob' }));
+    await site.rewind('*', before);
+    expect([await bob.listed(), await site.membersOf(workspace)]).toEqual([[], ['ann admin']]);
+    expect(await bob.home.read((tx) => tx.formerWorkspace.has(workspace))).toBe(true);
+  });
+
   test('any link of the workspace puts it back into the home of a member', async () => {
     const { site, ann, bob, workspace } = await party('viewer');
     const before = await moment();
     await endOf((await ann.members(workspace)).mutate.removeMember({ user: 'bob' }));
-    await site.rewind(workspaceSpace(workspace), before);
+    await site.rewind(workspaceSpace(workspace), before, '--with-rights');
     expect(await bob.accept(await ann.invite(workspace, 'admin'))).toBe('applied');
     expect([await bob.listed(), await site.membersOf(workspace)]).toEqual([['Party'], ['ann admin', 'bob viewer']]);
   });
@@ -216,10 +225,10 @@ describe('after a rewind or a restore', () => {
     await endOf((await ann.members(workspace)).mutate.removeMember({ user: 'bob' }));
     await cid.accept(await ann.invite(workspace, 'member'));
     const between = await moment();
-    await site.rewind(workspaceSpace(workspace), before);
+    await site.rewind(workspaceSpace(workspace), before, '--with-rights');
     const homes = async () => [await bob.listed(), await cid.listed()];
     await expect.poll(homes, PATIENT).toEqual([['Party'], []]);
-    await site.rewind('home/*', between);
+    await site.rewind('home/*', between, '--with-rights');
     await expect.poll(homes, PATIENT).toEqual([['Party'], []]);
   });
 });

@@ -130,7 +130,8 @@ export async function startSite(serve: Serve = (folder) => serveHere({ data: joi
     },
     membersOf: (id: string) => backend.read([workspaceSpace(id)], (tx) =>
       tx.in(workspaceSpace(id)).member.all().map(({ user, role }) => `${user} ${role}`), UNHURRIED),
-    rewind: (pattern: string, at: string) => oxbow('space', 'rewind', pattern, '--at', at, '--yes', ...door),
+    rewind: (pattern: string, at: string, ...flags: string[]) =>
+      oxbow('space', 'rewind', pattern, '--at', at, '--yes', ...flags, ...door),
     backUp: () => oxbow('backup', '--to', join(folder, 'saved.backup'), ...door),
     async restore() {
       await node.close();

@@ -316,9 +316,12 @@ it('an editor is read-only from the end of the right until its return', async ()
     tables: { body: textTable(), banned: table<{ id: string }>()({ key: 'id' }) },
     mutations: {
       write: textMutation<{ body: ReturnType<typeof textTable> }>()({ table: 'body', allow: () => true }),
-      ban: mutation({ args: unchecked<boolean>(), apply: (tx, is) => void (is ? tx.banned.put({ id: 'bob' }, { overwrite: true }) : tx.banned.delete('bob')) }),
+      ban: mutation({
+        args: unchecked<boolean>(), apply: (tx, is) => void (is ? tx.banned.put({ id: 'bob' }, { overwrite: true }) : tx.banned.delete('bob')),
+        server: { authorize: () => true },
+      }),
     },
-    access: { from: (space) => space, right: (tx, user) => (tx.banned.has(user) ? undefined : 'rw') },
+    access: { tables: ['banned'], from: (space) => space, right: (tx, user) => (tx.banned.has(user) ? undefined : 'rw') },
   });
   const server = await testServer({ app, rights: () => ({ '*': 'ask' }) });
   onTestFinished(server.close);

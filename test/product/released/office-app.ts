@@ -34,6 +34,7 @@ export const office = defineApp({
     }),
   },
   access: {
+    tables: ['member'],
     from: (space) => space.split('/')[0] ?? space,
     right: (tx, user) => tx.member.get(user)?.right,
   },

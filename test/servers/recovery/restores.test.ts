@@ -108,8 +108,13 @@ test('after a restore that loses nothing, an edit waits for the pending edit tha
 test.each(['they are old', 'the space is deleted'])('with `keepOwnUpdatesDays`, a removed member’s updates stay until %s', async (end) => {
   const guarded = defineApp({
     name: 'restores', version: 1, tables,
-    mutations: { note: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.count.put({ id, times: 1 }, { overwrite: true }) }) },
-    access: { from: (space) => space, right: (tx, user) => (user === 'ann' || (tx.count.has(user) && !tx.count.has(`no ${user}`)) ? 'rw' : undefined), keepOwnUpdatesDays: 1 },
+    mutations: {
+      note: mutation({
+        args: unchecked<string>(), apply: (tx, id) => tx.count.put({ id, times: 1 }, { overwrite: true }),
+        server: { authorize: () => true },
+      }),
+    },
+    access: { tables: ['count'], from: (space) => space, right: (tx, user) => (user === 'ann' || (tx.count.has(user) && !tx.count.has(`no ${user}`)) ? 'rw' : undefined), keepOwnUpdatesDays: 1 },
   });
   const stage = await Stage.start(guarded, { rightsOf: () => ({ '*': 'ask' }) });
   const storage = memory();

@@ -13,9 +13,12 @@ export const app = defineApp({
   tables: { ...coordination.tables, note: table<{ id: string }>()({ key: 'id' }) },
   mutations: {
     ...coordination.mutations,
-    add: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.note.put({ id }, { overwrite: true }) }),
+    add: mutation({
+      args: unchecked<string>(), apply: (tx, id) => tx.note.put({ id }, { overwrite: true }),
+      server: { authorize: () => true },
+    }),
   },
-  access: { from: (space) => space, right: (tx, user) => (tx.note.has(`invite ${user}`) ? 'rw' : undefined) },
+  access: { tables: ['note'], from: (space) => space, right: (tx, user) => (tx.note.has(`invite ${user}`) ? 'rw' : undefined) },
   queries: { count: query({ run: (tx) => tx.note.all().length, reduce: sum }) },
   reports: { count: report({ map: (tx, _, emit) => emit('notes', tx.note.all().length), reduce: sum }) },
 });

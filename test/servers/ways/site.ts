@@ -243,6 +243,11 @@ export async function put(device: Device, space: string, id: string, title = id)
   expect(await endsOf([(await device.open(space)).mutate.put({ id, title })])).toEqual(['applied']);
 }
 
+export async function grant(device: Device, space: string, user: string, right: string): Promise<void> {
+  const receipt = (await device.open(space)).mutate.grant({ to: space, id: user, title: right });
+  expect(await endsOf([receipt])).toEqual(['applied']);
+}
+
 /** Asks the server for the titles of all cards in a space. */
 export const titlesIn = (device: Device, space: string): Promise<string[]> =>
   device.read([space], (tx) => tx.in(space).card.all().map(({ title }) => title), { timeoutMs: PATIENT.timeout });

@@ -1,11 +1,11 @@
 /** The app of the benchmarks, with a rule that looks up one row for each update. */
-import { defineApp, mutation, unchecked } from '@oxbow/sdk/internal';
+import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/internal';
 import { app, type Item } from './bench-app.js';
 
 export default defineApp({
   name: app.name,
   version: app.version,
-  tables: app.tables,
+  tables: { ...app.tables, banned: table<{ id: string }>()({ key: 'id' }) },
   mutations: {
     put: mutation({
       args: unchecked<Item>(),
@@ -13,5 +13,5 @@ export default defineApp({
     }),
   },
   // A list of banned users costs as much as one of members, and nobody has to fill it first.
-  access: { from: () => 'banned', right: (tx, user) => (tx.item.has(user) ? undefined : 'rw') },
+  access: { tables: ['banned'], from: () => 'banned', right: (tx, user) => (tx.banned.has(user) ? undefined : 'rw') },
 });

@@ -23,10 +23,11 @@ export const TEAM = 'team-42';
 export const TOKEN_RIGHTS = { [TEAM]: 'ask', 'person/*': 'ask' } as const;
 
 type Rows = Pick<ReadTx<typeof tables>, 'member' | 'booking'>;
+type Members = Pick<Rows, 'member'>;
 type Caller = Rows & { readonly user: string | null };
 type Verdict = boolean | Rejection;
 
-export function isMember(tx: Rows, user: string): boolean {
+export function isMember(tx: Members, user: string): boolean {
   const role = tx.member.get(user)?.role;
   return role === 'member' || role === 'admin';
 }
@@ -38,7 +39,8 @@ export const mayChange = (tx: Rows, user: string | null, { by }: Pick<Booking, '
   by === user || isAdmin(tx, user);
 
 /** With `w`, a mutation can check and update a guest's calendar, but its caller can't open it. */
-export const access: AccessRule<Rows> = {
+export const access: AccessRule<Members, 'member'> = {
+  tables: ['member'],
   from: () => TEAM,
   right(tx, user, space) {
     if (!isMember(tx, user)) return undefined;

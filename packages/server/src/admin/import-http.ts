@@ -10,7 +10,7 @@ export type GiveImport = (space: SpaceId, command: ImportCommand) => Promise<Imp
 /** The longest row as JSON within JSON. It still fits into a frame between nodes. */
 const BODY_BYTES_MAX = 6 * limits.rowCharsMax;
 
-/** `POST /cluster/space/rewind?name=&at=`. With `trial`, nothing is changed. */
+/** `POST /cluster/space/rewind?name=&at=`. See `RewindCommand` for `trial` and `with-rights`. */
 export async function answerRewind(
   { method }: IncomingMessage, query: URLSearchParams, give: GiveRewind,
 ): Promise<readonly [status: number, answer: RewindAnswer]> {
@@ -20,7 +20,9 @@ export async function answerRewind(
   if (!/^\d+$/.test(at) || !Number.isSafeInteger(Number(at))) {
     return [400, { code: 'bad-moment', message: 'Give `at` in microseconds since 1970.' }];
   }
-  const answer = await give(space, { atUs: Number(at), isTrial: query.has('trial') });
+  const answer = await give(space, {
+    atUs: Number(at), isTrial: query.has('trial'), withRights: query.has('with-rights'),
+  });
   return ['code' in answer ? 409 : 200, answer];
 }
 

@@ -94,7 +94,7 @@ test.each([
 test('it runs setup, access and the rules of the server, and reads other spaces', async () => {
   const app = withServerRules(defineApp({
     name: 'jobs', version: 1, tables,
-    access: { from: () => 'members', right: (tx, user) => (tx.member.has(user) ? 'rw' : undefined) },
+    access: { tables: ['member'], from: () => 'members', right: (tx, user) => (tx.member.has(user) ? 'rw' : undefined) },
     mutations: { add: mutation({ args, apply: (tx, { id }) => tx.job.put({ id, owner: tx.user }, { overwrite: true }) }) },
   }), { add: { authorize: (_tx, _args, { claims }) => claims?.['sub'] === 'ann' || reject('not-ann') } });
   const seen = new Set<string>();

@@ -9,7 +9,7 @@ const app = withServerRules(defineApp({
     note: table<{ id: string }>()({ key: 'id' }),
     member: table<{ user: string; right: 'r' | 'rw' }>()({ key: 'user' }),
   },
-  access: { from: () => 'members', right: (tx, user) => tx.member.get(user)?.right },
+  access: { tables: ['member'], from: () => 'members', right: (tx, user) => tx.member.get(user)?.right },
   mutations: { add: mutation({ args: unchecked<{ id: string }>(), apply: (tx, note) => tx.note.put(note, { overwrite: true }) }) },
 }), { add: { authorize: (_tx, { id }, { claims }) => id !== 'secret' || reject('refused', String(claims?.['sub'])) } });
 

@@ -108,8 +108,9 @@ export function spaceCommand(): Command {
     .description('Sets the rows of spaces back to a moment of the past. A second rewind can take that back.')
     .argument('<spaces...>', 'their names; `acme/*` stands for all that begin with acme/')
     .requiredOption(AT_FLAG, AT_HELP)
+    .option('--with-rights', 'also rewinds the tables that give rights, which lets removed members back in')
     .option('--yes', 'does not ask whether you are sure')
-    .action((names: string[], flags: SpaceFlags & { at: string }) => rewindSpaces(names, flags)));
+    .action((names: string[], flags: RewindFlags) => rewindSpaces(names, flags)));
   command.addCommand(erasing('delete', 'Deletes a space for good: here, on all nodes, and on the devices that hold it.')
     .action((name: string, flags: SpaceFlags) => erase({ kind: 'delete-space', name: mustName(name) }, flags)));
   command.addCommand(erasing('forget-history', 'Keeps the rows of a space, and erases all that was deleted or overwritten in it.')
@@ -294,7 +295,9 @@ async function importSpaces(path: string, flags: SpaceImportFlags): Promise<void
   if (flags.dryRun === true) say('The file has no mistakes. Nothing was written, because this is a dry run.');
 }
 
-async function rewindSpaces(names: string[], flags: SpaceFlags & { at: string }): Promise<void> {
+type RewindFlags = SpaceFlags & { readonly at: string; readonly withRights?: boolean };
+
+async function rewindSpaces(names: string[], flags: RewindFlags): Promise<void> {
   const atUs = readMoment(flags.at, Date.now());
   const node = await runningNode(flags);
   const known = (await figuresFrom(node)).map(({ space }) => mustName(space));
@@ -304,7 +307,8 @@ async function rewindSpaces(names: string[], flags: SpaceFlags & { at: string })
     if (found.length === 0) throw unknown(name);
     return found;
   });
-  await rewind(node, [...new Set(spaces)], atUs, (what) => mustBeSure(what, names[0] ?? '', flags));
+  const target = { atUs, withRights: flags.withRights === true };
+  await rewind(node, [...new Set(spaces)], target, (what) => mustBeSure(what, names[0] ?? '', flags));
 }
 
 function mustVersion(text: string): number {

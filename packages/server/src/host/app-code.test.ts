@@ -68,7 +68,7 @@ function site() {
 
 test('an endless `access` fails for its space, is not run again, and leaves other spaces alone', async () => {
   const { serve, events } = site();
-  const access = { from: (space: string) => space, right: (_tx: unknown, _user: string, space: string) => (space === 'asked/bad' && spin(), 'rw') };
+  const access = { tables: [], from: (space: string) => space, right: (_tx: unknown, _user: string, space: string) => (space === 'asked/bad' && spin(), 'rw') };
   const { replica } = await serve(appOf(1, { access }));
   isEndless = true;
   await replica.open('asked/bad', { wait: false });

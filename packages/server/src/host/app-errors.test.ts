@@ -22,7 +22,7 @@ const app = defineApp({
   },
   queries: { broken: query({ run: planted }) },
   reports: { broken: report({ map: planted, reduce: (a: number) => a }) },
-  access: { from: (space) => space, right: planted },
+  access: { tables: [], from: (space) => space, right: planted },
 });
 
 async function site() {

@@ -19,6 +19,7 @@ const app = { ...plainApp, files: { bytesMax: 1_000, chunkBytes: CHUNK } };
 const photo = cutFile(bytesFrom(random, 250), CHUNK);
 const RIGHTS: Readonly<Record<string, Claims['spaces']>> = {
   ann: { '*': 'rw' }, reader: { team: 'r' }, eve: { other: 'rw' }, guest: { '*': 'ask' },
+  backend: { '*': 'all' },
 };
 
 /** A server with its clients. Most of a test is waiting for the disk, so they run at once. */
@@ -119,18 +120,19 @@ test('a user without the right to the space gets no byte, also with the id of th
 
 test("a ticket has the right that the app's access gives", async (site) => {
   const access = {
+    tables: ['item'],
     from: (space: string) => space,
     right: (tx: unknown, user: string) =>
       (tx as { item: { get(id: string): { text: 'r' } | undefined } }).item.get(user)?.text,
   };
   await site.serve({ app: { ...app, access } });
-  const ann = await site.member('ann');
-  await ann.client.commit('team', 'put', { id: 'guest', text: 'r' });
+  const backend = await site.member('backend');
+  await backend.client.commit('team', 'put', { id: 'guest', text: 'r' });
   const guest = await site.member('guest');
   expect(guest.files.ticket.right).toBe('r');
-  await ann.client.commit('team', 'put', { id: 'guest', text: 'rw' });
+  await backend.client.commit('team', 'put', { id: 'guest', text: 'rw' });
   expect((await ticketOf(guest.client, 'team')).right).toBe('rw');
-  await ann.client.commit('team', 'put', { id: 'guest' });
+  await backend.client.commit('team', 'put', { id: 'guest' });
   await expect(ticketOf(guest.client, 'team')).rejects.toThrow('space-not-open');
 });
 

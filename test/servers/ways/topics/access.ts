@@ -1,4 +1,4 @@
-/** Rights from rows. In the cards app, a card of a site has a user as id and the right as title. */
+/** Rights from rows. In the cards app, the members of a site also decide about its months. */
 import { expect, it } from 'vitest';
 import { endsOf, PATIENT, put, titlesIn, type Device, type Site } from '../site.js';
 
@@ -15,7 +15,7 @@ export function access(site: Site): void {
     });
     const setAnn = async (to: string, right: string): Promise<void> => {
       const home = await boss.open(bossHome);
-      expect(await endsOf([home.mutate.send({ to, id: site.own('ann'), title: right })])).toEqual(['applied']);
+      expect(await endsOf([home.mutate.grant({ to, id: site.own('ann'), title: right })])).toEqual(['applied']);
     };
     const sites = SITES.map((name) => `{${site.own(name)}}`);
     return { frames, boss, ann, annsHome, setAnn, sites };
@@ -72,6 +72,22 @@ export function access(site: Site): void {
         ends.push(...await endsOf([home.mutate.send({ to, id: right, title: right })]));
       }
       expect([ends, await titlesIn(boss, to)]).toEqual([['forbidden', 'applied', 'forbidden'], ['w']]);
+    }
+  });
+
+  it('lets only a backend change rights with a mutation that has no `server.authorize`', async () => {
+    const { boss, ann, annsHome, setAnn, sites } = await scene();
+    const home = await ann.open(annsHome);
+    for (const from of sites) {
+      await setAnn(from, 'rw');
+      const id = site.own('ann');
+      const own = await ann.open(from);
+      for (const space of [home, own]) {
+        expect(await space.mutate.expel({ id, from }).until('decided'))
+          .toMatchObject({ code: 'mutation-failed', detail: { code: 'authorize-missing' } });
+      }
+      expect(await endsOf([(await boss.open(site.own('home/boss'))).mutate.expel({ id, from })])).toEqual(['applied']);
+      await expect.poll(() => stallOf(ann, from), PATIENT).toBe('access-ended');
     }
   });
 

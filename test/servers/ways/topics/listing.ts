@@ -1,7 +1,7 @@
 /** `replica.spaces`. In the cards app, a card of a site has a user as id and the right as title. */
 import { expect, it } from 'vitest';
 import { MAP_SPACE } from '../../../../packages/server/src/cluster/placement/map-space.js';
-import { PATIENT, put, type Device, type Site } from '../site.js';
+import { grant, PATIENT, put, type Device, type Site } from '../site.js';
 
 async function pagesOf(device: Device, pattern: string, limit = 100): Promise<(readonly string[])[]> {
   const pages: (readonly string[])[] = [];
@@ -22,7 +22,7 @@ export function listing(site: Site): void {
     const [note, letter] = [`${stem}/note`, `${stem}/hidden-letter`];
     const boss = await site.device('boss');
     await Promise.all([note, letter, ...sites.map((name) => `${name}/may`)].map((name) => put(boss, name, 'card')));
-    await Promise.all(sites.map((name) => put(boss, name, site.own('ann'), name.includes('hidden') ? 'w' : 'r')));
+    await Promise.all(sites.map((name) => grant(boss, name, site.own('ann'), name.includes('hidden') ? 'w' : 'r')));
     const ann = await site.device('ann', {
       rights: { '{*': 'ask', [note]: 'r', [letter]: 'w', [`${stem}/empty`]: 'rw' },
       onFrame: (frame) => void frames.push(frame),

@@ -1,7 +1,7 @@
 /** `keepOffline`. In the cards app, a card of a site has a user as id and the right as title. */
 import { keepOffline } from '@oxbow/sdk/offline';
 import { expect, it } from 'vitest';
-import { PATIENT, put, type Site } from '../site.js';
+import { grant, PATIENT, put, type Site } from '../site.js';
 
 export function offline(site: Site): void {
   it('follows commits and rights of several lists with one watch, and tells nothing else', async () => {
@@ -9,7 +9,7 @@ export function offline(site: Site): void {
     const pageOf = (name: string): string => `${siteOf(name)}/page`;
     const names = ['changed', 'lost', 'erased', 'won', 'hidden'];
     const boss = await site.device('boss');
-    const give = (name: string, right: string) => put(boss, siteOf(name), site.own('ann'), right);
+    const give = (name: string, right: string) => grant(boss, siteOf(name), site.own('ann'), right);
     await Promise.all([...names, 'unlisted'].map((name) => put(boss, pageOf(name), 'first')));
     await Promise.all(['changed', 'lost', 'erased', 'unlisted'].map((name) => give(name, 'r')));
     const watches = new Set<number>();

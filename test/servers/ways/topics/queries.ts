@@ -1,7 +1,7 @@
 /** Named queries, through every node. */
 import { expect, it } from 'vitest';
 import { fetchQuery, openQuery } from '@oxbow/sdk/queries';
-import { PATIENT, put, type Site } from '../site.js';
+import { grant, PATIENT, put, type Site } from '../site.js';
 
 export function queries(site: Site): void {
   it('follow commits, rights, a deletion and a restart in spaces that are not open', async () => {
@@ -9,7 +9,7 @@ export function queries(site: Site): void {
     const ann = await site.device('ann', { rights: { '{*': 'ask' }, urls: site.nodes.urls.slice(-1) });
     const roots = Array.from({ length: 6 }, (_, at) => `{${site.own(`asked${at}`)}}`);
     const spaces = roots.map((root) => `${root}/may`);
-    const give = (at: number, right: string) => put(boss, roots[at] ?? '', ann.user ?? '', right);
+    const give = (at: number, right: string) => grant(boss, roots[at] ?? '', ann.user ?? '', right);
     await Promise.all(spaces.flatMap((space, at) => [give(at, 'r'), put(boss, space, 'card', `${at}`)]));
     expect((await fetchQuery(ann, 'titles', { spaces, timeoutMs: PATIENT.timeout })).value).toEqual([...'012345']);
 

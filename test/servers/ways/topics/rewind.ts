@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { work } from '@oxbow/sdk/backend';
 import { expect, it } from 'vitest';
-import { endsOf, PATIENT, put, titlesIn, type Site } from '../site.js';
+import { endsOf, grant, PATIENT, put, titlesIn, type Site } from '../site.js';
 
 /** The time of a cluster may differ a little from this machine's clock. */
 const APART_MS = 100;
@@ -40,6 +40,27 @@ export function rewind(site: Site): void {
     const before = /rewind to (\S+)\.\n/.exec(out)?.[1] ?? '';
     await site.must('space', 'rewind', two, late, '--at', before, '--yes', ...door);
     expect(await all()).toEqual([['good', 'offline'], [], ['bad'], ['bad']]);
+  });
+
+  it('lets a removed member back in only with --with-rights', async () => {
+    const name = `{${site.own('club')}}`;
+    const boss = await site.device('boss');
+    await grant(boss, name, site.own('ann'), 'r');
+    await sleep(APART_MS);
+    const before = new Date().toISOString();
+    await sleep(APART_MS);
+    await grant(boss, name, site.own('ann'), 'none');
+    await put(boss, name, 'a', 'bad');
+    const listed = async () => {
+      const ann = await site.device('ann', { rights: { '{*': 'ask' } });
+      return (await ann.spaces(name, { timeoutMs: PATIENT.timeout })).names;
+    };
+
+    const command = ['space', 'rewind', name, '--at', before, '--yes', ...site.door()];
+    expect(await site.must(...command)).toContain('stay as they are: 1. To rewind them too, pass --with-rights');
+    expect([await titlesIn(boss, name), await listed()]).toEqual([[], []]);
+    await site.must(...command, '--with-rights');
+    expect(await listed()).toEqual([name]);
   });
 
   it('brings no finished job back', async () => {

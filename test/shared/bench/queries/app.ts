@@ -62,6 +62,7 @@ export default defineApp({
       apply: (tx) => {
         for (let user = 0; user < PEOPLE; user++) for (const team of teamsOf(user)) tx.member.put({ id: `t${team}/u${user}` }, { overwrite: true });
       },
+      server: { authorize: () => true },
     }),
     issues: mutation({
       args: unchecked<Batch>(),
@@ -99,6 +100,7 @@ export default defineApp({
     }),
   },
   access: {
+    tables: ['member'],
     from: () => ROOT,
     right: (tx, user, space) => {
       const team = space.split('/')[2];

@@ -199,6 +199,15 @@ const bugs: readonly CombinedBug[] = [
     put: 'given(space, ask)',
   },
   {
+    name: 'any-mutation-changes-rights',
+    what: 'a mutation without `server.authorize` can write to the tables that give rights',
+    breaks: 'only a manager changes the members and invitations of a workspace',
+    features: ['workspaces'],
+    file: 'packages/server/src/space/decision.ts',
+    find: 'mistake === undefined ? attempt.result : failedWith(mistake, attempt.result)',
+    put: 'attempt.result',
+  },
+  {
     name: 'last-manager-leaves',
     what: 'the only manager of a workspace can leave it',
     breaks: 'a workspace keeps a manager',

@@ -118,6 +118,7 @@ export interface Member {
 export const siteOf = (space: string): string => space.split('/')[0] ?? space;
 
 const access = {
+  tables: ['member'],
   from: siteOf,
   right: (tx: { readonly member: { get(key: string): Member | undefined } }, user: string) => {
     const { right = 'rw' } = tx.member.get(user) ?? {};
@@ -268,6 +269,7 @@ function makeApp(version: 1 | 2, hasAccess = false) {
         spaces: ({ site }, { space }) => (site === space ? [] : [site]),
         apply: (tx, { id, right, site }, { space }) =>
           (site === space ? tx : tx.in(site)).member.put({ id, right }, { overwrite: true }),
+        server: { authorize: () => true },
       }),
       write,
       ...cardMutations,

@@ -36,9 +36,12 @@ export const app = defineApp({
   mutations: {
     note: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.note.put({ id }, { overwrite: true }) }),
     sign: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.signed.put({ id, by: tx.user }, { overwrite: true }) }),
-    invite: mutation({ args: unchecked<string>(), apply: (tx, id) => tx.member.put({ id }, { overwrite: true }) }),
+    invite: mutation({
+      args: unchecked<string>(), apply: (tx, id) => tx.member.put({ id }, { overwrite: true }),
+      server: { authorize: () => true },
+    }),
   },
-  access: { from: (space) => space, right: (tx, user) => (tx.member.has(user) ? 'rw' : undefined) },
+  access: { tables: ['member'], from: (space) => space, right: (tx, user) => (tx.member.has(user) ? 'rw' : undefined) },
 });
 
 const raise = (error: Error): never => {

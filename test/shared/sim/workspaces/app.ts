@@ -28,6 +28,11 @@ const define = mutation<WorkspaceTables & { memo: typeof memo }>();
 
 /** The obvious code of an app, without any rule. */
 const careless = {
+  promote: define({
+    args: unchecked<object>(),
+    check: (tx) => tx.member.has(tx.user ?? ''),
+    apply: (tx) => tx.member.update(tx.user ?? '', { role: 'admin' }),
+  }),
   leaveMemo: define({
     args: unchecked<{ to: string }>(),
     spaces: ({ to }) => [to],

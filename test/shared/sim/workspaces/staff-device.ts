@@ -141,6 +141,7 @@ export class StaffDevice {
   trespass(): void {
     if (!this.#isOpen) return;
     const random = this.#trespasses;
+    if (random.chance(0.5)) return this.#mutate(MEMBERS_SPACE, 'promote', {});
     const others = STAFF.map(homeSpace).filter((home) => home !== this.#home);
     this.#mutate(this.#home, 'leaveMemo', { to: random.pick([...others, MEMBERS_SPACE]) });
   }

@@ -15,6 +15,8 @@ const setMemberName = mutation<typeof workspaces.tables>()({
   args: z.object({ name: z.string().trim().min(1).max(100) }),
   check: (tx) => tx.member.has(tx.user ?? ''),
   apply: (tx, { name }) => tx.member.update(tx.user ?? '', { name }),
+  // The list of members gives rights, so a mutation that writes to it must say who may call it.
+  server: { authorize: (tx) => tx.member.has(tx.user ?? '') },
 });
 
 export const base = {

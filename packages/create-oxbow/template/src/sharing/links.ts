@@ -32,9 +32,11 @@ export function withShareLinks<Role extends string>(
     },
     apply: (tx, { id }) => tx.shareLink.put({ id, by: tx.user ?? '', at: tx.now }),
     server: {
-      // The revocation of this link may have been lost for good, so it must not return either.
-      authorize: (_tx, _args, { recovered }) =>
-        !recovered || reject('link-ended', 'Restoring the server has ended your link.'),
+      authorize: (tx, _args, { recovered }) => {
+        // The revocation of this link may have been lost for good, so it must not return either.
+        if (recovered) return reject('link-ended', 'Restoring the server has ended your link.');
+        return mustManage(roles, tx, tx.user);
+      },
     },
   });
 
@@ -42,6 +44,7 @@ export function withShareLinks<Role extends string>(
     args: z.object({ id }),
     check: (tx) => mustManage(roles, tx, tx.user),
     apply: (tx, { id }) => tx.shareLink.delete(id),
+    server: { authorize: (tx) => mustManage(roles, tx, tx.user) },
   });
 
   function right(tx: ReadTx<Tables>, user: string, space: string, via?: string) {
@@ -57,6 +60,10 @@ export function withShareLinks<Role extends string>(
     roles,
     tables: { ...workspaces.tables, shareLink },
     mutations: { ...workspaces.mutations, createShareLink, revokeShareLink },
-    access: { ...workspaces.access, right },
+    access: {
+      ...workspaces.access,
+      tables: [...workspaces.access.tables, 'shareLink'] as const,
+      right,
+    },
   };
 }

@@ -72,6 +72,7 @@ export const inspections = defineApp({
   // The server asks this for each space to which a token has the right `ask`, and asks again when
   // the rows change.
   access: {
+    tables: ['member', 'staff', 'invitation'],
     from: membersSpaceOf,
     right: (tx, user, space, via) =>
       memberRight(ROLES, tx, user) ?? (tx.staff.has(user) ? 'r' : links.guestRight(tx, space, via)),

@@ -34,6 +34,8 @@ describe('defineApp', () => {
     ['an app without a version', { ...ok, version: 0 }, 'the version of the app'],
     ['an app with half a version', { ...ok, version: 1.5 }, 'the version of the app'],
     ['an app without tables', { ...ok, tables: undefined }, 'tables must be an object'],
+    ['access without its tables', { ...ok, access: { from: String, right: String } }, 'access.tables must list'],
+    ['access with an unknown table', { ...ok, access: { tables: ['nope'], from: String, right: String } }, 'access.tables must list'],
     ['access without a rule', { ...ok, access: { from: String } }, 'access needs the functions'],
     ['a table that is a plain object', { ...ok, tables: { a: { key: 'id' } } }, "table 'a' must be created with table"],
     ['a table with a name that tx itself uses', { ...ok, tables: { now: things } }, "table 'now'"],

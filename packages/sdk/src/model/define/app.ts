@@ -51,7 +51,7 @@ type Queries<T, Q> = { readonly [N in keyof Q]: QueryOf<T, Q[N]> };
 export function defineApp<
   const T extends Record<keyof T, TableAmong<keyof T>>, M extends Record<string, unknown>,
   P extends AnySchema | undefined = undefined, R = unknown, Names extends string = string,
-  Q = unknown,
+  Q = unknown, RightsTable extends string = string,
 >(options: {
   /** The name of the app, which is sent to every server and peer. */
   readonly name: string;
@@ -76,7 +76,7 @@ export function defineApp<
   readonly mutations: { readonly [N in keyof M]: MutationOf<T, M[N], NoInfer<Names>> }
     & { readonly [N in Names]?: unknown };
   /** Derives a user's rights from rows, in spaces where the token grants the right `ask`. */
-  readonly access?: AccessRule<ReadTx<NoInfer<T>>>;
+  readonly access?: AccessRule<NoInfer<ReadTx<Pick<T, RightsTable & keyof T>>>, RightsTable>;
   /**
    * Declares that another module adds rules with {@link withServerRules}. A server that loads the
    * app without them then refuses to start.
@@ -99,7 +99,7 @@ export function defineApp<
     name: true, version: true, minVersion: true, tables: true, constraints: true, mutations: true,
     needsServerRules: true, presence: true, reports: true, queries: true,
     files: { bytesMax: true, chunkBytes: 'internal' },
-    access: { from: true, right: true, keepOwnUpdatesDays: true },
+    access: { tables: true, from: true, right: true, keepOwnUpdatesDays: true },
     // These come with an app that is spread into another one.
     shapes: 'internal', definitions: 'internal', schemas: 'internal', Tx: 'internal',
     constraintsByTable: 'internal', backendsSpace: 'internal', sdkVersion: 'internal',
@@ -129,6 +129,8 @@ export function defineApp<
   if (access !== undefined) {
     const isRule = typeof access?.from === 'function' && typeof access.right === 'function';
     must(isRule, explain('access needs the functions from and right'));
+    const areNamed = Array.isArray(access.tables) && access.tables.every((one) => shapes.has(one));
+    must(areNamed, explain("access.tables must list the app's tables that access.right reads, such as ['member']"));
   }
   // reason: without the option, P is undefined.
   const presence = options.presence as P;

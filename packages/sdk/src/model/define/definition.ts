@@ -141,7 +141,12 @@ export interface MutationDefinition {
  * Tells the server how to derive a user's right to a space from rows, such as a table of members.
  * The rows can be in that space or in another one. See docs/build/rights.md.
  */
-export interface AccessRule<Tx = TxCore> {
+export interface AccessRule<Tx = TxCore, Table extends string = string> {
+  /**
+   * The tables that `right` reads. It may read no others. A mutation that writes to one of them
+   * needs `server.authorize`, and `oxbow space rewind` leaves them as they are.
+   */
+  readonly tables: readonly Table[];
   /**
    * Returns the name of the space whose rows control access to `space`. Both spaces must be in the
    * same group, so their names need the same part in braces.

@@ -11,6 +11,7 @@ import { isMap } from '../../clients/rights.js';
 import type { SpaceActor } from '../../space/actor.js';
 import { tablesWithoutIndexes } from '../../space/running/indexed-rows.js';
 import { isBehind, migrate } from '../../space/running/migrate.js';
+import { givesRights } from '../../space/running/rights-tables.js';
 import { uptimeMs } from '../parts/config.js';
 import type { TaskSteps, TaskTools } from './file-tasks.js';
 
@@ -18,11 +19,15 @@ export interface RewindCommand {
   readonly atUs: number;
   /** True: only count what would change. */
   readonly isTrial: boolean;
+  /** True: also rewind the tables in `access.tables`, which lets removed members back in. */
+  readonly withRights?: boolean;
 }
 
 export interface Rewound {
   readonly written: number;
   readonly deleted: number;
+  /** How many rows that give rights stay, although they differ. Missing from a leader of 0.11. */
+  readonly kept?: number;
 }
 
 export type RewindAnswer = Rewound | { readonly code: string; readonly message: string };
@@ -31,25 +36,28 @@ export const REWIND_MS = 120_000;
 /** These tables stay, or finished jobs would run again, and former holders get their locks back. */
 const COORDINATION = /^oxbow[A-Z]/;
 
-export const rewindSteps = ({ atUs, isTrial }: RewindCommand): TaskSteps<RewindAnswer> =>
+export const rewindSteps = (command: RewindCommand): TaskSteps<RewindAnswer> =>
   function* (actor, tools) {
+    const { atUs, isTrial, withRights = false } = command;
+    const { app } = tools.config;
     try {
       if (isMap(actor.space, tools.config)) throw new OxbowError('bad-space', `The cluster keeps its own data in '${actor.space}'.`);
       if (actor.isImporting) throw new OxbowError('space-importing', `'${actor.space}' is being imported.`);
       const past = yield* migrated(yield* pastRows(actor, atUs, tools), actor, tools);
       yield* tools.untilWritable(actor);
       // No update comes between these commits, because they are made in one turn.
-      const tables = [...tools.config.app.shapes.values()]
+      const tables = [...app.shapes.values()]
         .filter(({ name, rewind }) => rewind !== false && !COORDINATION.test(name))
         .map(({ name }) => name);
-      const effects = difference(actor.rows, past, tables);
+      const changes = difference(actor.rows, past, tables);
+      const effects = changes.filter(({ table }) => withRights || !givesRights(app, table));
       if (!isTrial) {
         for (const piece of pieces(effects, tools.config.limits.liftCharsMax)) {
           tools.add(actor, [actor.commitRewind(piece, tools.now())]);
         }
       }
       const deleted = effects.filter(({ row }) => row === null).length;
-      return { written: effects.length - deleted, deleted };
+      return { written: effects.length - deleted, deleted, kept: changes.length - effects.length };
     } catch (error) {
       if (!(error instanceof OxbowError) || error.code === 'invariant') throw error;
       return { code: error.code, message: error.message };

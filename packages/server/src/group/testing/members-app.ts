@@ -32,10 +32,12 @@ export const membersApp = defineApp({
         if (right === undefined) tx.in(site).member.delete(user);
         else tx.in(site).member.put({ id: user, right }, { overwrite: true });
       },
+      server: { authorize: () => true },
     }),
     ban: mutation({
       args: unchecked<string>(),
       apply: (tx, user) => tx.ban.put({ id: tx.id(), user }),
+      server: { authorize: () => true },
     }),
     note: mutation({
       args: unchecked<{ readonly id: string; readonly text?: string }>(),
@@ -48,6 +50,7 @@ export const membersApp = defineApp({
     }),
   },
   access: {
+    tables: ['member', 'ban'],
     from: (space) => (space === '{stray}' ? '{a}' : space.split('/')[0] ?? ''),
     right: (tx, user) => {
       if (!tx.ban.index('byUser').get(user).none()) return undefined;

@@ -9,6 +9,7 @@ import {
 } from '@oxbow/sdk/internal';
 import { wasStopped, type AppCode } from './app-code.js';
 import type { Right } from './right.js';
+import { unnamedTableIn } from './rights-tables.js';
 
 export const ACCESS_FAILED = 'access-failed';
 
@@ -85,6 +86,10 @@ export class AccessRule {
     if (!run.ok) {
       code.threw(call, run.error);
       return failed(`access.right has thrown: ${errorMessage(run.error)}`);
+    }
+    const unnamed = unnamedTableIn(app, reads);
+    if (unnamed !== undefined) {
+      return failed(`access.right has read the table '${unnamed}'. Add it to access.tables.`);
     }
     const { result } = run;
     if (result === undefined || result === null) return { right: 'none', reads };

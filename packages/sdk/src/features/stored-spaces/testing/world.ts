@@ -27,7 +27,7 @@ export const app = defineApp({
       inverse: ({ id }, { before }) => ({ name: 'put', args: before.note.get(id) ?? { id } }),
     }),
   },
-  access: { from: (space) => space.split('/')[0] ?? space, right: () => 'rw' },
+  access: { tables: [], from: (space) => space.split('/')[0] ?? space, right: () => 'rw' },
 });
 export type Room = SpaceReplica<typeof app>;
 type Shared = Storage & Required<Pick<Storage, 'share' | 'sharedName'>>;

@@ -226,6 +226,8 @@ export function defineWorkspaces<Role extends string>(options: WorkspacesOptions
   };
 
   const access = {
+    // The rule doesn't read `formerWorkspace`, but a rewind must treat it like `workspace`.
+    tables: ['workspace', 'formerWorkspace', 'member', 'invitation'] as const,
     from: membersSpaceOf,
     right(
       tx: ReadTx<Tables>, user: string, space: string, mutationName?: string,
