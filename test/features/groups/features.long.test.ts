@@ -31,7 +31,7 @@ describe('in a group', () => {
   beforeAll(async () => {
     [ann, bob] = [await open('ann'), await open('bob')];
     await ann.trip.found({ user: 'ann' });
-    const spaces: SpaceRights = { 'desk/*': 'rw', 'jobs': 'all', 'club/*': 'ask' };
+    const spaces: SpaceRights = { 'desk/*': 'rw', 'jobs': 'all', 'club*': 'ask' };
     await ann.trip.admit(await bob.trip.join(await ann.trip.invite({ user: 'bob', spaces })));
   });
   afterAll(() => Promise.all([ann.replica, bob.replica].map((one) => one.close({ discard: true }))));
