@@ -211,7 +211,7 @@ describe.concurrent('keepOffline', () => {
   });
 
   test('does not call a copy current that has commits which the server has lost', async ({ expect, onTestFinished }) => {
-    const stage = await Stage.start(notes, { onTestFinished, server: { resetsDevices: false } });
+    const stage = await Stage.start(notes, { onTestFinished });
     const addTo = async (names: readonly string[], id: string): Promise<void> => {
       const author = await stage.device('ann');
       for (const name of names) await add(await author.open(name), id);

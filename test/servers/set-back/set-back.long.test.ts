@@ -33,14 +33,14 @@ describe('on an empty folder', () => {
     expect([notesIn(guest), guest.conflicts]).toEqual([['a', 'b', 'invite guest'], []]);
   });
 
-  test.each(['accepted', 'in development', 'filled by an import'])('devices take over data that is %s', async (how) => {
+  test.each(['accepted', 'meant to reset them', 'filled by an import'])('devices take over data that is %s', async (how) => {
     const stage = await start();
     const ann = await teamOf(stage, 'ann');
     await add(ann, 'a');
     await stage.restartOn(stage.path('empty'));
     await untilStalled(ann);
     if (how === 'accepted') await stage.accept();
-    else if (how === 'in development') await stage.restart({ dev: true });
+    else if (how === 'meant to reset them') await stage.restart({ resetsDevices: true });
     else {
       writeFileSync(stage.path('rows.jsonl'), '{"table":"note","row":{"id":"b"}}\n');
       await stage.oxbow('space', 'import', stage.path('rows.jsonl'), '--space', 'team', ...stage.accessFlags);

@@ -112,8 +112,6 @@ function optionsOf(flags: ServeFlags): CommonOptions {
     port: portOf(flags.port),
     host: flags.host,
     auth,
-    // A server with real users must not wipe their devices because nobody has set NODE_ENV.
-    ...(flags.devAuth !== true && { resetsDevices: false }),
     ...(flags.adminTokenFile === undefined
       ? {} : { adminToken: readSecret(flags.adminTokenFile, 'admin token') }),
     ...(flags.backendTokenFile && { backendToken: readBackendToken(flags.backendTokenFile) }),

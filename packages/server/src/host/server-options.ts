@@ -95,7 +95,8 @@ export interface ServerOptions {
   readonly dev?: boolean;
   /**
    * If true, deleting the server's data also empties the devices when they reconnect. If false,
-   * they keep their rows and stall with `history-ahead` until an operator decides. Default: `dev`.
+   * they keep their rows and stall with `history-ahead` until an operator decides. Default: true
+   * only with `devAuth` in development mode.
    */
   readonly resetsDevices?: boolean;
   /**

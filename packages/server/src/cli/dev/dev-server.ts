@@ -247,6 +247,7 @@ export class DevServer {
     const isNew = !existsSync(data);
     const server = createServer({
       ...this.#options, app, data, host: '127.0.0.1', port: 0, mountFallback: true,
+      resetsDevices: process.env['NODE_ENV'] !== 'production',
       ...(this.#backend && { backendToken: this.#backend.token }),
       onFailure: (error) => {
         if (this.#server !== server) return;
