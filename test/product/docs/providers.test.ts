@@ -117,9 +117,9 @@ test("no accepted pattern lets one organisation into another's space", async () 
   }), { numRuns: 2_000 });
 });
 
-test('the server warns of a claim that names no app, and of a tag that may be meant as a claim', () => {
-  const { warnings } = createVerifier({ jwks, requiredClaims: { role: 'authenticated' }, defaultSpaces: ['{team}/*'] });
-  expect(warnings).toEqual([expect.stringContaining('Name this app'), expect.stringContaining('all users share')]);
+test('the server warns of a tag that may be meant as a claim', () => {
+  const { warnings } = createVerifier({ jwks, audience: 'rooms', defaultSpaces: ['{team}/*'] });
+  expect(warnings).toEqual([expect.stringContaining('all users share')]);
 });
 
 test.each([

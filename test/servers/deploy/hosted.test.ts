@@ -19,7 +19,8 @@ test('a server takes its secrets from the environment, and shows strangers only 
   await expect(startServer(data, [], { env: { ...printed, JWT_SECRET: '' } })).rejects.toThrow('JWT_SECRET is empty or missing');
   const { url, end } = await startServer(data, [], { env: { ...printed, JWT_SECRET, ADMIN_TOKEN } });
   onTestFinished(async () => void await end('SIGTERM'));
-  const token = await new SignJWT({ sub: 'ann', spaces: ['home'] }).setProtectedHeader({ alg: 'HS256' }).sign(Buffer.from(JWT_SECRET));
+  const token = await new SignJWT({ sub: 'ann', spaces: ['home'] }).setProtectedHeader({ alg: 'HS256' })
+    .setExpirationTime('1h').sign(Buffer.from(JWT_SECRET));
   const ann = await openReplica({ app, user: 'ann', storage: memory(), sync: [server(url, { token })] });
   onTestFinished(() => ann.close({ discard: true }));
   expect(await (await ann.open('home')).mutate.put({ id: 'a', text: '' }).until('committed')).toEqual({ kind: 'applied' });

@@ -45,7 +45,7 @@ describe.each<[string, (text: string) => string | Uint8Array]>([
 
   it('serves as a key set, whose unknown fields are ignored', () => {
     const jwks = saved(encoded(JSON.stringify({ keys: [{ ...KEY, issuer: 'x' }], made: 1 })));
-    expect(() => createVerifier({ jwks })).not.toThrow();
+    expect(() => createVerifier({ jwks, audience: 'rooms' })).not.toThrow();
   });
 });
 
@@ -76,7 +76,7 @@ it.each([
   ['one key in place of a set', KEY, 'line 1: `keys` is missing'],
   ['a text in place of a key', { keys: ['k'] }, '`keys[0]` is not an object'],
 ])('a key set with %s is refused with the place', (_, set, why) => {
-  expect(() => createVerifier({ jwks: saved(JSON.stringify(set)) })).toThrow(why);
+  expect(() => createVerifier({ jwks: saved(JSON.stringify(set)), audience: 'rooms' })).toThrow(why);
 });
 
 describe('a PEM file', () => {

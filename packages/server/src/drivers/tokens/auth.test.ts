@@ -25,15 +25,23 @@ describe('a shared secret for tokens', () => {
     const token = await signed({ sub: 'ann', spaces: ['team-42', 'cal/*'], exp });
     expect(await verify({ secret: SECRET }, token)).toEqual({
       user: 'ann', spaces: { 'team-42': 'rw', 'cal/*': 'rw' }, expiresAtMs: exp * 1_000,
-      payload: JSON.stringify({ sub: 'ann', exp }),
+      payload: JSON.stringify({ exp, sub: 'ann' }),
     });
   });
 
-  test('accepts a separate right for each space, and tokens that never expire', async () => {
-    const token = await signed({ sub: 'ann', spaces: { 'team-42': 'r', 'cal/*': 'rw' } });
-    expect(await verify({ secret: SECRET }, token)).toEqual({
-      user: 'ann', spaces: { 'team-42': 'r', 'cal/*': 'rw' }, payload: '{"sub":"ann"}',
-    });
+  test('accepts a separate right for each space', async () => {
+    const spaces = { 'team-42': 'r', 'cal/*': 'rw' };
+    expect(await verify({ secret: SECRET }, await signed({ sub: 'ann', spaces })))
+      .toEqual(expect.objectContaining({ user: 'ann', spaces }));
+  });
+
+  test.each([
+    ['has no `exp`', undefined],
+    ['has its `exp` in milliseconds', Date.now() + 60_000],
+  ])('refuses a token that never expires because it %s', async (_why, exp) => {
+    const token = await signed({ sub: 'ann', spaces: ['*'], exp });
+    expect(await verify({ secret: SECRET }, token))
+      .toEqual({ code: 'token-invalid', user: 'ann', message: expect.stringContaining('`exp`') });
   });
 
   test('reports whether a token is missing, expired or invalid', async () => {
@@ -103,6 +111,7 @@ describe('a shared secret for tokens', () => {
 });
 
 describe('a public key for tokens', () => {
+  const audience = 'rooms';
   const pairs: [string, string, { publicKey: KeyObject; privateKey: KeyObject }][] = [
     ['RSA', 'RS256', generateKeyPairSync('rsa', { modulusLength: 2048 })],
     ['EC', 'ES256', generateKeyPairSync('ec', { namedCurve: 'P-256' })],
@@ -111,7 +120,8 @@ describe('a public key for tokens', () => {
   for (const [name, alg, { publicKey, privateKey }] of pairs) {
     const pem = publicKey.export({ type: 'spki', format: 'pem' }).toString();
     const token = (): Promise<string> =>
-      new SignJWT({ spaces: ['*'] }).setProtectedHeader({ alg }).setSubject('ann').sign(privateKey);
+      new SignJWT({ spaces: ['*'], aud: audience }).setProtectedHeader({ alg }).setSubject('ann')
+        .setExpirationTime('1h').sign(privateKey);
 
     test(`of type ${name} verifies only the tokens that its private key signed`, async () => {
       expect(await verify({ publicKey: pem }, await token())).toMatchObject({ user: 'ann' });
@@ -123,19 +133,20 @@ describe('a public key for tokens', () => {
       const keys = JSON.stringify({ keys: [await exportJWK(publicKey)] });
       const file = join(folder, 'keys.json');
       writeFileSync(file, keys);
-      expect(await verify({ jwks: file }, await token())).toMatchObject({ user: 'ann' });
+      expect(await verify({ jwks: file, audience }, await token())).toMatchObject({ user: 'ann' });
       const web = createServer((_request, response) => response.end(keys));
       await new Promise<void>((done) => web.listen(0, '127.0.0.1', done));
       const address = web.address();
       const port = typeof address === 'object' && address !== null ? address.port : 0;
-      expect(await verify({ jwks: `http://127.0.0.1:${port}/keys` }, await token())).toMatchObject({ user: 'ann' });
+      expect(await verify({ jwks: `http://127.0.0.1:${port}/keys`, audience }, await token())).toMatchObject({ user: 'ann' });
       web.close();
     });
   }
 
   test('that cannot be loaded now does not make a token invalid, and clients try again', async () => {
     const { privateKey, publicKey } = generateKeyPairSync('ed25519');
-    const token = await new SignJWT({ spaces: ['*'] }).setProtectedHeader({ alg: 'EdDSA' }).setSubject('ann').sign(privateKey);
+    const token = await new SignJWT({ spaces: ['*'], aud: audience }).setProtectedHeader({ alg: 'EdDSA' })
+      .setSubject('ann').setExpirationTime('1h').sign(privateKey);
     const keys = JSON.stringify({ keys: [await exportJWK(publicKey)] });
     let isDown = true;
     const web = createServer((_request, response) => {
@@ -145,7 +156,7 @@ describe('a public key for tokens', () => {
     await new Promise<void>((done) => web.listen(0, '127.0.0.1', done));
     const address = web.address();
     const port = typeof address === 'object' && address !== null ? address.port : 0;
-    const verifier = createVerifier({ jwks: `http://127.0.0.1:${port}/keys` });
+    const verifier = createVerifier({ jwks: `http://127.0.0.1:${port}/keys`, audience });
     const ask = (given: string): Promise<Claims | Refusal> =>
       new Promise((done) => verifier.verify(given, replica, done));
     expect(await ask(token)).toMatchObject({ code: 'auth-unavailable', isPassing: true });
@@ -154,7 +165,7 @@ describe('a public key for tokens', () => {
     expect(await ask(hmac({ sub: 'ann', spaces: ['*'] }, keys))).toMatchObject({ code: 'token-invalid' });
     web.close();
     web.closeAllConnections();
-    const nobody = { jwks: `http://127.0.0.1:${port}/keys` };
+    const nobody = { jwks: `http://127.0.0.1:${port}/keys`, audience };
     expect(await verify(nobody, token)).toMatchObject({ code: 'auth-unavailable', isPassing: true });
     expect(await verify(nobody, 'no token at all')).toMatchObject({ code: 'token-invalid' });
   });
@@ -167,7 +178,7 @@ describe('a public key for tokens', () => {
     const pem = (key: KeyObject): string => key.export({ type: 'spki', format: 'pem' }).toString();
     const cases: [AuthOptions, string][] = [
       [{ publicKey: pem(weak) }, '1024 bits'], [{ publicKey: pem(bitcoin) }, 'secp256k1'],
-      [{ jwks: file }, '1024 bits'],
+      [{ jwks: file, audience }, '1024 bits'],
     ];
     for (const [options, why] of cases) {
       expect(() => createVerifier(options)).toThrow(expect.objectContaining({
@@ -176,19 +187,24 @@ describe('a public key for tokens', () => {
     }
   });
 
-  test('from a key set causes a warning without `audience`, because it may also sign tokens of other apps', async () => {
+  test('from a key set is refused at the start unless the app is named, because it may sign tokens of other apps', async () => {
     const file = join(folder, 'keys.json');
     writeFileSync(file, JSON.stringify({ keys: [await exportJWK(generateKeyPairSync('ed25519').publicKey)] }));
-    expect(createVerifier({ jwks: file }).warnings.join()).toContain('--audience');
-    expect(createVerifier({ jwks: file, audience: 'rooms' }).warnings).toEqual([]);
+    for (const rules of [{}, { audience: '' }, { issuer: 'us' }, { requiredClaims: { role: 'authenticated' } }]) {
+      expect(() => createVerifier({ jwks: file, ...rules })).toThrow(expect.objectContaining({
+        code: 'config-invalid', message: expect.stringContaining('--audience') as string,
+      }));
+    }
+    expect(createVerifier({ jwks: file, audience }).warnings).toEqual([]);
+    expect(createVerifier({ jwks: file, requiredClaims: { azp: 'web' } }).warnings).toEqual([]);
   });
 
   test('is refused at the start if it is not a public key, and so is a key set over plain http', () => {
     const unusable: AuthOptions[] = [
       { publicKey: 'not a key' },
       { publicKey: generateKeyPairSync('ed25519').privateKey.export({ type: 'pkcs8', format: 'pem' }).toString() },
-      { jwks: '/nowhere/keys.json' },
-      { jwks: 'http://example.com/keys' },
+      { jwks: '/nowhere/keys.json', audience },
+      { jwks: 'http://example.com/keys', audience },
     ];
     for (const options of unusable) {
       expect(() => createVerifier(options)).toThrow(expect.objectContaining({ code: 'config-invalid' }));
@@ -343,7 +359,8 @@ function verify(options: AuthOptions, token: string | undefined): Promise<Claims
 }
 
 function signed(claims: Record<string, unknown>, secret = SECRET): Promise<string> {
-  return new SignJWT(claims).setProtectedHeader({ alg: 'HS256' }).sign(new TextEncoder().encode(secret));
+  return new SignJWT({ exp: nowS() + 3_600, ...claims })
+    .setProtectedHeader({ alg: 'HS256' }).sign(new TextEncoder().encode(secret));
 }
 
 function part(value: unknown): string {

@@ -57,7 +57,7 @@ export interface TokenRules {
  *
  * - `secret`: a shared secret (HS256, at least 32 bytes)
  * - `publicKey`: a public key (PEM; RSA, EC or Ed25519)
- * - `jwks`: the file path or URL of a key set
+ * - `jwks`: the file path or URL of a key set, together with `audience` or `requiredClaims`
  * - `authorize`: a function of your own
  * - `devAuth`: development mode, in which the token `dev:ann` signs in the user ann with all rights
  *
@@ -80,6 +80,8 @@ export type KeyOptions = TokenRules &
 
 const SECRET_BYTES_MIN = 32;
 const TOLERANCE_S = 5;
+/** An `exp` that was written in milliseconds lies beyond this. */
+const YEAR_10000_S = Date.UTC(10_000, 0) / 1_000;
 const RSA = ['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512'];
 const ELLIPTIC = ['ES256', 'ES384', 'ES512'];
 const EDWARDS = ['EdDSA', 'Ed25519'];
@@ -90,20 +92,13 @@ const DEV_WARNING =
   'DEVELOPMENT AUTHENTICATION IS ON: the token dev:NAME makes anyone the user NAME with every right. ' +
   'Never let others reach this server.';
 
-const ANY_AUDIENCE =
-  'Tokens for any audience are accepted. A key set usually signs the tokens of several apps, and ' +
-  'those of the others open this server, too. Name this app with --audience, or with ' +
-  '--require-claim and a claim that identifies it, such as `azp` or `client_id`.';
-
 const OPEN_TO_OTHER_APPS =
-  'Cannot use --default-spaces with a key set alone, because the same keys may sign the tokens of ' +
-  'other apps. Name this app with --audience, or with --require-claim (`requiredClaims`) if its ' +
-  'tokens have no `aud`. The claim must identify the app, as `azp` and `client_id` do.';
+  'Cannot use a key set alone, because the same keys may sign the tokens of other apps. Name this ' +
+  'app with --audience (`audience`). If its tokens have no `aud`, use --require-claim ' +
+  '(`requiredClaims`) with one of the claims that identify the app: azp, client_id, cid or appid.';
 
 /** The claims in which providers name the app that a token was made for. */
 const NAMES_OF_APP = ['aud', 'azp', 'client_id', 'cid', 'appid'];
-/** Providers tell you to check these claims, but the tokens of their other apps pass that check. */
-const SAME_IN_ALL_APPS = ['iss', 'typ', 'token_use', 'email_verified'];
 
 /** Returns the values that have replaced `secret`, if any. */
 type Replaced = () => readonly string[] | undefined;
@@ -123,14 +118,10 @@ export function createVerifier(
   const required = Object.entries(requiredClaims);
   const defaults = defaultSpaces === undefined
     ? undefined : new DefaultSpaces(defaultSpaces, logger);
-  const isForAnyApp = 'jwks' in options && !audience
-    && !required.some(([name]) => NAMES_OF_APP.includes(name));
-  // A claim that we don't know may be the operator's own name for the app, so that only warns.
-  if (isForAnyApp && defaults && required.every(([name]) => SAME_IN_ALL_APPS.includes(name))) {
+  if ('jwks' in options && !audience && !required.some(([name]) => NAMES_OF_APP.includes(name))) {
     throw new OxbowError('config-invalid', OPEN_TO_OTHER_APPS);
   }
-  const warnings = [...isForAnyApp ? [ANY_AUDIENCE] : [], ...defaults?.warnings ?? []];
-  return verifier(warnings, async (token) => {
+  return verifier(defaults?.warnings ?? [], async (token) => {
     if (token === undefined || token === '') return MISSING;
     if (token.length > limits.tokenCharsMax) return invalid('the token is too long');
     try {
@@ -303,6 +294,10 @@ function claimsOf(payload: JWTPayload, defaults: DefaultSpaces | undefined): Cla
   if (!isUser(sub)) {
     return invalid('the token has no usable `sub` claim, which names the user');
   }
+  if (exp === undefined || exp >= YEAR_10000_S) {
+    const why = 'the token would never expire. Give it an `exp` claim, in seconds since 1970';
+    return { ...invalid(why), user: sub };
+  }
   const byDefault = payload['spaces'] === undefined
     ? defaults?.claimsOf(sub, payload) ?? NO_SPACES : undefined;
   if (byDefault !== undefined && 'code' in byDefault) return byDefault;
@@ -311,7 +306,7 @@ function claimsOf(payload: JWTPayload, defaults: DefaultSpaces | undefined): Cla
     return invalid('the token has no usable `spaces` claim, like ["team-42"] or {"cal/*": "rw"}');
   }
   return {
-    user: sub, spaces, ...(exp === undefined ? {} : { expiresAtMs: exp * 1_000 }),
+    user: sub, spaces, expiresAtMs: exp * 1_000,
     // The rights can be long, and would be forwarded to each leader twice.
     payload: JSON.stringify({ ...payload, spaces: undefined }),
   };

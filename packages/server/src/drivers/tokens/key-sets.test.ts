@@ -25,8 +25,8 @@ afterEach(() => {
 /** Creates a key of the issuer, and a token signed with it. */
 async function issued(kid: string): Promise<{ jwk: object; token: string }> {
   const { privateKey, publicKey } = generateKeyPairSync('ed25519');
-  const token = await new SignJWT({ spaces: ['*'] })
-    .setProtectedHeader({ alg: 'EdDSA', kid }).setSubject('ann').sign(privateKey);
+  const token = await new SignJWT({ spaces: ['*'], aud: 'rooms' })
+    .setProtectedHeader({ alg: 'EdDSA', kid }).setSubject('ann').setExpirationTime('1y').sign(privateKey);
   return { jwk: { ...(await exportJWK(publicKey)), kid }, token };
 }
 
@@ -35,7 +35,7 @@ function verifierOf(jwks: string): {
 } {
   const events: string[] = [];
   const logger: Logger = { log: (level, event) => events.push(`${level} ${event}`) };
-  const verifier = createVerifier({ jwks }, logger);
+  const verifier = createVerifier({ jwks, audience: 'rooms' }, logger);
   // reason: any text can be a replica id here.
   const replica = 'r' as ReplicaId;
   return { events, ask: (token) => new Promise((done) => verifier.verify(token, replica, done)) };
