@@ -20,7 +20,8 @@ const MISTAKES: Readonly<Record<string, () => unknown>> = {
   error: () => JSON.parse('{') as unknown,
 };
 
-export default withServerRules(app, {
+// Most tests serve the app without these rules, so it doesn't declare them itself.
+export default withServerRules({ ...app, needsServerRules: true }, {
   misbehave: { after: (_tx, { title }) => void MISTAKES[title]?.() },
   approve: {
     authorize: (_tx, _args, { claims }) => claims?.['role'] === 'manager' || reject('no-manager'),

@@ -40,6 +40,6 @@ export const roomsApp = (hasConstraints = true) => defineApp({
 export const app = roomsApp();
 
 /** Each booking also queues a job. */
-export const appWithJobs = withServerRules(app, {
+export const appWithJobs = withServerRules({ ...app, needsServerRules: true }, {
   book: { after: (tx, { id }) => void enqueue(tx, 'confirm', id) },
 });

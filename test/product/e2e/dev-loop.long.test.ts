@@ -28,7 +28,7 @@ for (const name of app.definitions.keys()) {
 /** Only the server loads this module, so Vite does not know when it changes. */
 const rulesSource = (verdict: string): string => `import { withServerRules } from '@oxbow/sdk';
 import app from './app';
-export default withServerRules(app, { add: { authorize: () => ${verdict} } });
+export default withServerRules({ ...app, needsServerRules: true }, { add: { authorize: () => ${verdict} } });
 `;
 
 test.runIf(chromium !== undefined)('a page shows a mistake in the overlay, and uses new code after the next save', async () => {

@@ -41,7 +41,7 @@ export const inJobs = (tx: Tx<Tables>) => tx.in('jobs');
 export const checkOf = <S>(options: MutationOptions<Tables, S>) => options.check;
 export const remove = mutation<Tables>()({ args: unchecked<string>(), apply: (tx, id) => tx.note.delete(id) });
 export const app = defineApp({
-  name: 'notes', version: 1, tables, presence: unchecked<{ x: number }>(),
+  name: 'notes', version: 1, needsServerRules: true, tables, presence: unchecked<{ x: number }>(),
   mutations: { ...coordination.mutations, ...sql.mutations, ...links.mutations, remove },
   queries: { notes: defineQuery({ run: (tx) => tx.note.all() }) },
   reports: { count: defineReport({ map: (tx, _args, emit) => emit('notes', tx.note.all().length), reduce: (a, b) => a + b }) },

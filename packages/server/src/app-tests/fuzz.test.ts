@@ -93,7 +93,7 @@ test.each([
 
 test('it runs setup, access and the rules of the server, and reads other spaces', async () => {
   const app = withServerRules(defineApp({
-    name: 'jobs', version: 1, tables,
+    name: 'jobs', version: 1, tables, needsServerRules: true,
     access: { tables: ['member'], from: () => 'members', right: (tx, user) => (tx.member.has(user) ? 'rw' : undefined) },
     mutations: { add: mutation({ args, apply: (tx, { id }) => tx.job.put({ id, owner: tx.user }, { overwrite: true }) }) },
   }), { add: { authorize: (_tx, _args, { claims }) => claims?.['sub'] === 'ann' || reject('not-ann') } });
@@ -113,7 +113,7 @@ test('it runs setup, access and the rules of the server, and reads other spaces'
 });
 
 test('it shows a rule of the server that throws', async () => {
-  const app = withServerRules(jobsWith(), { add: { authorize: () => JSON.parse('{') as boolean } });
+  const app = withServerRules({ ...jobsWith(), needsServerRules: true }, { add: { authorize: () => JSON.parse('{') as boolean } });
   expect(await failureOf(fuzzJobs(app))).toContain("Mutation 'add' threw on the server");
 });
 

@@ -4,7 +4,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { testServer } from './index.js';
 
 const app = withServerRules(defineApp({
-  name: 'notes', version: 1, files: { bytesMax: 1e6 },
+  name: 'notes', version: 1, needsServerRules: true, files: { bytesMax: 1e6 },
   tables: {
     note: table<{ id: string }>()({ key: 'id' }),
     member: table<{ user: string; right: 'r' | 'rw' }>()({ key: 'user' }),

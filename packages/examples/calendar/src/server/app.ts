@@ -6,4 +6,5 @@ import { RULES } from '../rights.js';
 /** A new mutation doesn't compile until rights.ts says who may call it. */
 const rules = RULES satisfies Record<MutationName<typeof calendar>, object>;
 
-export const guardedCalendar = withServerRules(calendar, rules);
+/** `calendar` itself doesn't declare the need, because the demo and groups run it without roles. */
+export const guardedCalendar = withServerRules({ ...calendar, needsServerRules: true }, rules);

@@ -64,6 +64,7 @@ const links = defineInvitations({
 export const inspections = defineApp({
   name: 'inspections',
   version: 2,
+  needsServerRules: true,
   tables,
   files: { bytesMax: PHOTO_BYTES_MAX },
   reports: { bySite },

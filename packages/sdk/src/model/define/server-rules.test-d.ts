@@ -7,6 +7,7 @@ import type { MutationContext, ServerContext } from '../index.js';
 const app = defineApp({
   name: 'insurance',
   version: 1,
+  needsServerRules: true,
   tables: {
     space: table<{ id: string; seats: number }>()({ key: 'id' }),
     claims: table<{ id: string; at: number }>()({ key: 'id' }),

@@ -16,6 +16,7 @@ const note = <R>(part: string, context: object, result: R): R => {
 const app = defineApp({
   name: 'insurance',
   version: 1,
+  needsServerRules: true,
   tables: {
     space: table<{ id: string }>()({ key: 'id' }),
     claims: table<{ id: string; at?: number }>()({ key: 'id' }),
@@ -97,6 +98,20 @@ describe('withServerRules', () => {
 
   it('leaves the shared app as it was', () => {
     expect(pay(app, 'a', 'clerk').effects).toEqual([{ table: 'claims', key: 'a', row: { id: 'a' } }]);
+  });
+
+  it.each([
+    ['does not declare `needsServerRules`', {}],
+    ['has constraints instead of that declaration', { constraints: { note: () => true } }],
+  ])('refuses an app that %s, because a server could run it without the rules', (_what, more) => {
+    const tables = { note: table<{ id: string }>()({ key: 'id' }) };
+    const undeclared = defineApp({ name: 'notes', version: 1, tables, mutations: {}, ...more });
+    expect(() => withServerRules(undeclared, {})).toThrow(
+      expect.objectContaining({ code: 'bad-app', message: expect.stringContaining('needsServerRules') }));
+  });
+
+  it('refuses an app that has got its rules, because a server could run that one', () => {
+    expect(() => withServerRules(served, {})).toThrow('in one call');
   });
 
   const yes = (): boolean => true;

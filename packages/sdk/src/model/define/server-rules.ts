@@ -8,6 +8,9 @@ import type { AppDefinition, ServerRules } from './definition.js';
 import type { App, ServerRulesOf } from './inference.js';
 import { mustBeApp } from './is-app.js';
 
+const UNDECLARED = 'pass `needsServerRules: true` to defineApp, so that no server can run the app ' +
+  'without them, and add all rules in one call';
+
 const PARTS: readonly string[] = ['authorize', 'check', 'after'] satisfies (keyof ServerRules)[];
 
 /**
@@ -15,8 +18,8 @@ const PARTS: readonly string[] = ['authorize', 'check', 'after'] satisfies (keyo
  * app to `oxbow serve --app` or `createServer`. Clients keep loading the original `app`, which is
  * not changed. See docs/build/rights.md.
  *
- * Errors: `bad-app` if you name an unknown mutation or rule, or a rule that the mutation already
- * has.
+ * Errors: `bad-app` if the app doesn't declare `needsServerRules`, or if you name an unknown
+ * mutation or rule, or a rule that the mutation already has.
  *
  * @example
  * ```ts
@@ -31,6 +34,7 @@ export function withServerRules<T, M, A = App<T, M>>(
   app: A & App<T, M>, rules: NoInfer<{ readonly [N in keyof M]?: ServerRulesOf<T, M[N]> }>,
 ): A {
   mustBeApp(app);
+  if (!lacksServerRules(app)) throw refused(UNDECLARED);
   const definitions = new Map(app.definitions);
   for (const [name, parts] of entriesOf(rules, 'the rules')) {
     const definition = definitions.get(name);

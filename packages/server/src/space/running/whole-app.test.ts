@@ -27,7 +27,8 @@ afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 test('an app of this release is accepted, also with its server rules', () => {
   expect(() => mustBeWholeApp(own)).not.toThrow();
-  expect(() => mustBeWholeApp(withServerRules(own, { add: { authorize: () => true } }))).not.toThrow();
+  const declared = { ...own, needsServerRules: true };
+  expect(() => mustBeWholeApp(withServerRules(declared, { add: { authorize: () => true } }))).not.toThrow();
 });
 
 test('the release of its SDK is no part of what nodes and `oxbow check` know of an app', () => {
@@ -50,7 +51,8 @@ describe.each([
   });
 
   test('does not become an app of this release by getting server rules', () => {
-    expect(() => mustBeWholeApp(withServerRules(app, {}))).toThrow(expect.objectContaining(refusal));
+    const declared = { ...app, needsServerRules: true };
+    expect(() => mustBeWholeApp(withServerRules(declared, {}))).toThrow(expect.objectContaining(refusal));
   });
 
   test('is refused by the test server and the fuzzer', async () => {
