@@ -132,7 +132,7 @@ export async function startSite(serve: Serve = (folder) => serveHere({ data: joi
       tx.in(workspaceSpace(id)).member.all().map(({ user, role }) => `${user} ${role}`), UNHURRIED),
     rewind: (pattern: string, at: string, ...flags: string[]) =>
       oxbow('space', 'rewind', pattern, '--at', at, '--yes', ...flags, ...door),
-    backUp: () => oxbow('backup', '--to', join(folder, 'saved.backup'), ...door),
+    backUp: () => oxbow('backup', '--to', join(folder, 'saved.backup'), '--without-files', ...door),
     async restore() {
       await node.close();
       await oxbow('restore', '--from', join(folder, 'saved.backup'), '--data', join(folder, 'restored'));

@@ -24,7 +24,7 @@ export function withVariables(command: Command): Command {
 /** These flags confirm a loss of data. One variable must not confirm it for all commands. */
 const CONFIRMATIONS = [
   'yes', 'force', 'accept', 'into-deleted', 'unchecked', 'all', 'accept-damage', 'without-recovery',
-  'with-rights',
+  'with-rights', 'without-files',
 ];
 
 function variableOf(command: Command, option: Option): string {

@@ -11,7 +11,7 @@ export function backups(site: Site): void {
   /** Takes a backup that must be whole. */
   async function backUp(name: string, node = 0): Promise<string> {
     const file = site.path(`${site.own(name)}.backup`);
-    expect(await site.must('backup', '--to', file, ...site.door(node))).toMatch(/^Whole/u);
+    expect(await site.must('backup', '--to', file, '--without-files', ...site.door(node))).toMatch(/^Whole/u);
     return file;
   }
 

@@ -65,7 +65,8 @@ export function damage(site: Site): void {
     return [...texts.join('').matchAll(new RegExp(`^oxbow_${name}\\b.* (\\d+)$`, 'gmu'))]
       .reduce((sum, [, value]) => sum + Number(value), 0);
   };
-  const backUp = (name: string) => site.oxbow('backup', '--to', site.path(`${site.own(name)}.backup`), ...site.door());
+  const backUp = (name: string) =>
+    site.oxbow('backup', '--to', site.path(`${site.own(name)}.backup`), '--without-files', ...site.door());
 
   /**
    * Asks the last node, which need not be the one that has found the damage. If that one is slow to
@@ -93,7 +94,7 @@ export function damage(site: Site): void {
       await sql(site.engine, 'update oxbow.commit set entry = regexp_replace(entry, $1, $2)', [`"${old}`, `#${old}`]);
       const file = site.path(`${space}.backup`);
       const damaged = { code: 2, out: expect.stringContaining(`damaged: ${space}\n`) as string };
-      expect(await site.oxbow('backup', '--to', file, '--engine', site.engine)).toMatchObject(damaged);
+      expect(await site.oxbow('backup', '--to', file, '--without-files', '--engine', site.engine)).toMatchObject(damaged);
       const copy = ['--engine', site.engine, '--engine-schema', `copy_${repeats}`];
       expect(await site.oxbow('restore', '--from', file, ...copy)).toMatchObject(damaged);
       expect(await site.must('space', 'export', space, ...copy)).toContain('present');

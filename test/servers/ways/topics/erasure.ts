@@ -56,7 +56,7 @@ export function erasure(site: Site): void {
     expect(bobHome.conflicts.map(({ args }) => args)).toEqual([{ id: 'late', title: `${secret}/late` }]);
     expect(count(bobHome)).toBe(0);
     const backup = site.path(`${site.own('erased')}.backup`);
-    await site.must('backup', '--to', backup, ...site.door());
+    await site.must('backup', '--to', backup, '--without-files', ...site.door());
     expect(readFileSync(backup).includes('shared/19')).toBe(true);
     expect([...holds(site.folder, secret), ...await holders(secret)]).toEqual([]);
 

@@ -49,7 +49,7 @@ export function past(site: Site): void {
       await moveOn();
       at = await moment();
       await moveOn();
-      expect(await site.must('backup', '--to', file, '--at', at.toISOString(), ...door)).toMatch(/^Whole as of/u);
+      expect(await site.must('backup', '--to', file, '--without-files', '--at', at.toISOString(), ...door)).toMatch(/^Whole as of/u);
     });
     const money = await bank.read(await site.device('ann'), at);
     expect(sumOf(money)).toBe(bank.total);

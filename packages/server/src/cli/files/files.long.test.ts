@@ -28,7 +28,6 @@ test('a backup copies only new files, and a restored server has the bytes of all
   const files = [await team.add('photo'), await team.add('empty', 0)];
   await team.files.postList(newFile());
   const backup = (name: string) => ends(0, 'backup', '--to', path(name), '--files', path('bytes'), ...door);
-  expect(await ends(0, 'backup', '--to', path('0.backup'), ...door)).toContain('Warning: the backup names 2 files');
   expect(await backup('1.backup')).toContain('Files: 2 copied, 0 were there already.');
   const first = filesBelow(path('bytes'));
   const inodes = first.map((one) => statSync(one).ino);
@@ -68,7 +67,7 @@ test('backup, verify and restore name damaged files, and do all others', async (
 test('a wrong place for files is refused before anything is written', async () => {
   const { path, door } = await started();
   expect(await ends(1, 'backup', '--to', path('a.backup'), '--files', 's3://bucket', ...door)).toContain('names a folder');
-  await ends(0, 'backup', '--to', path('a.backup'), ...door);
+  await ends(0, 'backup', '--to', path('a.backup'), '--without-files', ...door);
   expect(await ends(1, 'restore', '--from', path('a.backup'), '--data', path('new'), '--files', path('typo')))
     .toContain('Cannot use the folder');
   expect(await ends(1, 'backup', '--to', path('b.backup'), '--files', path('bytes'), '--engine', 'postgres://127.0.0.1:1/x', '--files-store', 'bucket'))
@@ -181,7 +180,7 @@ test('a space goes from a backup into a running server under a new name, with it
   await (await member('other')).write('secret', 'of another team');
   await ends(0, 'backup', '--to', path('a.backup'), '--files', path('bytes'), ...door);
   await ends(0, 'space', 'delete', 'team', '--yes', ...door);
-  await ends(0, 'backup', '--to', path('b.backup'), ...door);
+  await ends(0, 'backup', '--to', path('b.backup'), '--without-files', ...door);
 
   expect(await ends(0, 'space', 'list', '--backup', path('a.backup'))).toMatch(/other +1 .*team +3 /s);
   const exporting = ['space', 'export', 'team', '--to', path('team.jsonl')];

@@ -88,7 +88,7 @@ test('a restored trial reads the files of the original, and changes nothing unti
   const photo = await (await original.member('team')).add('photo');
   await (await original.member('other')).add('photo');
   expect(await ends(0, 'cluster', 'doctor', ...original.door)).toContain('(files-store)');
-  await ends(0, 'backup', '--to', path('a.backup'), ...original.door);
+  await ends(0, 'backup', '--to', path('a.backup'), '--without-files', ...original.door);
   await (await original.member('team')).add('later');
   expect(await ends(0, 'restore', '--from', path('a.backup'), '--data', path('trial'), '--files-store', place.url, ...s3.flagsOf(place)))
     .toContain('0 restored, 2 were there already');
