@@ -81,7 +81,7 @@ describe('sync', () => {
     home.mutate.add({ id: 'milk' });
     home.mutate.add({ id: 'tea' });
     const laptop = await stage.device('ann', { offline: true });
-    await laptop.importUnsynced(await ann.exportUnsynced());
+    await laptop.importUnsynced(await ann.exportUnsynced(), { signedOnly: false });
     laptop.goOnline();
 
     await expect(laptop.sync()).rejects.toMatchObject(forMilk);

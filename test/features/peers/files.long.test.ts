@@ -78,7 +78,7 @@ describe('a file of unsynced updates from a replica with peers', () => {
     await bob.replica.importUnsynced(await ann.replica.exportUnsynced(), SIGNED);
     bob.space.mutate.write({ id: 'b', text: 'answer' });
     const next = await open('bob', 'next phone');
-    const { team: receipts = [] } = await next.replica.importUnsynced(await bob.replica.exportUnsynced());
+    const { team: receipts = [] } = await next.replica.importUnsynced(await bob.replica.exportUnsynced(), { signedOnly: false });
     expect(receipts.map(({ args }) => args)).toEqual([{ id: 'b', text: 'answer' }]);
     await receipts[0]?.until('decided');
     expect([next.count('a'), next.count('b')]).toEqual([1, 1]);
@@ -90,7 +90,7 @@ describe('a file of unsynced updates from a replica with peers', () => {
       const lost = await open(user, 'laptop', true);
       lost.space.mutate.write({ id: 'a', text: 'by Ann' });
       const next = await open('ann', 'next laptop');
-      const { team: receipts = [] } = await next.replica.importUnsynced(await lost.replica.exportUnsynced());
+      const { team: receipts = [] } = await next.replica.importUnsynced(await lost.replica.exportUnsynced(), { signedOnly: false });
       await receipts[0]?.until('decided');
       expect(next.count('a')).toBe(1);
     });
@@ -102,7 +102,7 @@ describe('a file of unsynced updates from a replica with peers', () => {
     lost.space.mutate.write({ id: 'a', text: 'by Ann' });
     const bob = await open('bob', 'phone');
     const bytes = await lost.replica.exportUnsynced();
-    await expect(bob.replica.importUnsynced(bytes)).rejects.toMatchObject({ code: 'bundle-other-user' });
+    await expect(bob.replica.importUnsynced(bytes, { signedOnly: false })).rejects.toMatchObject({ code: 'bundle-other-user' });
     // It does not help to write another name into the file.
     const renamed = new TextEncoder().encode(new TextDecoder().decode(bytes).replace('"user":"ann"', '"user":"bob"'));
     await expect(bob.replica.importUnsynced(renamed, SIGNED)).rejects.toMatchObject({ code: 'bad-bundle' });
@@ -115,7 +115,7 @@ describe('a file of unsynced updates from a replica with peers', () => {
     bob.replica.goOffline();
     bob.space.mutate.write({ id: 'b', text: 'by Bob' });
     const ann = await open(undefined, 'laptop', true);
-    const importing = ann.replica.importUnsynced(await bob.replica.exportUnsynced());
+    const importing = ann.replica.importUnsynced(await bob.replica.exportUnsynced(), { signedOnly: false });
     ann.replica.goOnline();
     await expect(importing).rejects.toMatchObject({ code: 'bundle-other-user' });
   });
@@ -128,7 +128,7 @@ describe('a file of unsynced updates from a replica with peers', () => {
     const bytes = await lost.replica.exportUnsynced();
     await replaceServer(true);
     const next = await open('ann', 'next laptop');
-    const { team: receipts = [] } = await next.replica.importUnsynced(bytes);
+    const { team: receipts = [] } = await next.replica.importUnsynced(bytes, { signedOnly: false });
     await receipts[0]?.until('decided');
     expect(next.count('a')).toBe(1);
   });
@@ -137,7 +137,7 @@ describe('a file of unsynced updates from a replica with peers', () => {
     const { open } = await team();
     const [ann, bob] = [await open(undefined, 'laptop', true), await open('bob', 'phone')];
     ann.space.mutate.write({ id: 'a', text: 'by Ann' });
-    await ann.replica.importUnsynced(await ann.replica.exportUnsynced());
+    await ann.replica.importUnsynced(await ann.replica.exportUnsynced(), { signedOnly: false });
     ann.replica.goOnline();
     bob.replica.goOffline();
     bob.space.mutate.write({ id: 'b', text: 'by Bob' });

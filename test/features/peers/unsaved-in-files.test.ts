@@ -97,7 +97,7 @@ describe('an unsaved update is committed before the work that builds on it', () 
     const tablet = await device('ann');
     const file = await addUnsaved(author === 'leader' ? leader : follower, disk);
 
-    await follower.importUnsynced(await resetAfter(file, tablet));
+    await follower.importUnsynced(await resetAfter(file, tablet), { signedOnly: false });
 
     expect(await outcomeAt(follower, disk)).toEqual(IN_ORDER);
   });
@@ -120,7 +120,7 @@ describe('an unsaved update is committed before the work that builds on it', () 
     // A device without peers passes the update on without its signature.
     const phone = await device('ann');
     phone.goOffline();
-    await phone.importUnsynced(await addUnsaved(laptop, disk));
+    await phone.importUnsynced(await addUnsaved(laptop, disk), { signedOnly: false });
 
     await laptop.importUnsynced(await resetAfter(await phone.exportUnsynced(), tablet), { signedOnly: true });
 

@@ -54,7 +54,7 @@ const callsOfReplica = (replica: Replica<typeof app>): Calls => ({
   sync: () => replica.sync(waiting),
   keepStorage: () => replica.keepStorage(),
   exportUnsynced: () => replica.exportUnsynced(),
-  importUnsynced: async () => replica.importUnsynced(await replica.exportUnsynced(), waiting),
+  importUnsynced: async () => replica.importUnsynced(await replica.exportUnsynced(), { ...waiting, signedOnly: false }),
   session: () => replica.session().waitFor(replica.session().token(), waiting),
   health: () => replica.health.subscribe(heavy())(),
 });

@@ -75,7 +75,7 @@ describe('an update is applied once although the history is erased in between', 
 
     const phone = await stage.device('ann');
     await totalAt(phone);
-    await phone.importUnsynced(await laptop.exportUnsynced());
+    await phone.importUnsynced(await laptop.exportUnsynced(), { signedOnly: false });
     await expect.poll(() => totalAt(phone), PATIENT).toBe(11);
     await phone.close({ discard: true });
     await stage.restart();
@@ -153,14 +153,14 @@ test('an imported update that a restore has lost is listed as a conflict, and is
   const storage = () => file(stage.path('phone'));
   const importer = await stage.device('ann', { storage: storage() });
   for (const device of [tablet, bob, importer]) await totalAt(device);
-  const { till: receipts = [] } = await importer.importUnsynced(unsynced);
+  const { till: receipts = [] } = await importer.importUnsynced(unsynced, { signedOnly: false });
   for (const receipt of receipts) await receipt.until('decided');
   for (const device of [tablet, bob]) expect(await totalAt(device)).toBe(111);
   await importer.close();
   await stage.restore(backup);
 
   const phone = await stage.device('ann', { storage: storage(), offline: true });
-  await phone.importUnsynced(unsynced);
+  await phone.importUnsynced(unsynced, { signedOnly: false });
   phone.goOnline();
   for (const device of [tablet, bob, phone]) await expect.poll(() => totalAt(device), PATIENT).toBe(1);
   const lostAt = async (device: Device) => (await device.open('till')).conflicts

@@ -65,7 +65,7 @@ describe('if a space of a file lacks its data', () => {
     const errors = new Map<string, unknown>();
 
     const first = await phone.importUnsynced(file, {
-      timeoutMs: 5, onFailed: (space, error) => errors.set(space, error),
+      signedOnly: false, timeoutMs: 5, onFailed: (space, error) => errors.set(space, error),
     });
 
     expect(Object.keys(first)).toEqual(['notes']);
@@ -76,7 +76,7 @@ describe('if a space of a file lacks its data', () => {
     expect((await phone.open('hall')).pending()).toEqual([]);
 
     phone.goOnline();
-    const second = await phone.importUnsynced(file);
+    const second = await phone.importUnsynced(file, { signedOnly: false });
     for (const receipt of Object.values(second).flat()) await receipt.until('decided');
     expect(await textAt(phone, 'lobby')).toBe([...homes.keys()].join(''));
   }, 120_000);
@@ -84,7 +84,7 @@ describe('if a space of a file lacks its data', () => {
   it('the spaces that come before it are imported', async () => {
     const { phone, file } = await exported('hall', 'rooms');
 
-    const imported = await phone.importUnsynced(file, { timeoutMs: 5, onFailed: () => undefined });
+    const imported = await phone.importUnsynced(file, { signedOnly: false, timeoutMs: 5, onFailed: () => undefined });
 
     expect(Object.keys(imported).sort()).toEqual(['hall', 'notes']);
   }, 120_000);
@@ -98,7 +98,7 @@ it('a space to which the user has lost the right does not keep the others out', 
   const { health } = await tablet.open('rooms');
   await expect.poll(() => health.stalled?.code, PATIENT).toBe('forbidden');
 
-  const imported = await tablet.importUnsynced(file, { timeoutMs: 5, onFailed: () => undefined });
+  const imported = await tablet.importUnsynced(file, { signedOnly: false, timeoutMs: 5, onFailed: () => undefined });
 
   expect(Object.keys(imported).sort()).toEqual(['hall', 'notes']);
 }, 120_000);
@@ -144,7 +144,7 @@ it('a crash during a large import keeps no space without the updates that it fol
   const padding = 'x'.repeat(packCharsMax);
   for (let count = 0; count < persistOpsTarget; count++) hall.mutate.append({ to: 'hall', text: '', padding });
 
-  await phone.importUnsynced(await laptop.exportUnsynced());
+  await phone.importUnsynced(await laptop.exportUnsynced(), { signedOnly: false });
   await phone.close({ discard: true });
 
   const restarted = await stage.device('ann', { storage });
@@ -178,7 +178,7 @@ it('a crash during an import in a second tab keeps no update without its predece
   rooms.mutate.append({ to: 'lobby', text: '1' });
   hall.mutate.append({ to: 'lobby', text: '2' });
 
-  await second.importUnsynced(await laptop.exportUnsynced());
+  await second.importUnsynced(await laptop.exportUnsynced(), { signedOnly: false });
   for (const name of ['hall', 'rooms']) {
     const space = await first.open(name);
     await expect.poll(() => space.pending().length, PATIENT).toBeGreaterThan(0);

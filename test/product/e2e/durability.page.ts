@@ -56,7 +56,7 @@ const page = {
     new TextDecoder().decode(await mustReplica().exportUnsynced()),
   /** Returns the number of imported updates for each space. */
   importUnsynced: async (file: string): Promise<Readonly<Record<string, number>>> => {
-    const imported = await mustReplica().importUnsynced(new TextEncoder().encode(file));
+    const imported = await mustReplica().importUnsynced(new TextEncoder().encode(file), { signedOnly: false });
     return Object.fromEntries(Object.entries(imported).map(([of, { length }]) => [of, length]));
   },
   reports: (): readonly string[] => reports,

@@ -56,7 +56,7 @@ describe.each(buildsWithAccounts.filter(isInThisRun))('the accounts that build %
   test('exported updates are committed in their order, and once, although their author sends them, too', async () => {
     const { scene, urls } = await withServer();
     const elsewhere = await scene.client(urls);
-    await elsewhere.importUnsynced(readFileSync(scene.stored('accounts.oxbow')));
+    await elsewhere.importUnsynced(readFileSync(scene.stored('accounts.oxbow')), { signedOnly: false });
     await settled(elsewhere);
     expect(await balancesAt(elsewhere)).toEqual(balancesAfter([...COMMITTED, ...WAITING]));
     const author = await scene.client(urls, { store: scene.unpack('accounts-replica.gz') });

@@ -139,7 +139,7 @@ describe.each(buildsWith('node.gz').filter(isInThisRun))('the data that build %s
     const { urls } = await node();
     const elsewhere = await open('cem', sdk.memory(), urls);
     elsewhere.goOnline();
-    const taken = await elsewhere.importUnsynced(readFileSync(stored('unsynced.oxbow')));
+    const taken = await elsewhere.importUnsynced(readFileSync(stored('unsynced.oxbow')), { signedOnly: false });
     for (const receipt of Object.values(taken).flat()) {
       expect(await receipt.until('committed')).toEqual({ kind: 'applied' });
     }

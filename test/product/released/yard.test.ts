@@ -37,7 +37,7 @@ describe.each(buildsWith('yard.json'))('the yard that build %s stored:', (build)
   test('exported updates keep their random ids and the keys of their jobs on another device', async () => {
     const { facts: { orders, jobKeys }, folder, as } = await withServer();
     const phone = await as('bob');
-    await phone.importUnsynced(readFileSync(join(folder, 'bob.oxbow')));
+    await phone.importUnsynced(readFileSync(join(folder, 'bob.oxbow')), { signedOnly: false });
     await expect.poll(() => sendOrders(phone), WAIT).toEqual({ orders, jobKeys });
   });
 

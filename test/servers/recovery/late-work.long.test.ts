@@ -77,7 +77,7 @@ test.each(['a single server', 'partitions'] as const)('on %s, a latecomer is too
   for (const space of names) await hers.mutate.setThere({ space, id: 'pump', value: 120 }).until('saved');
   // Ann never hears of these commits.
   const courier = await stage.device('ann');
-  await courier.importUnsynced(await ann.exportUnsynced());
+  await courier.importUnsynced(await ann.exportUnsynced(), { signedOnly: false });
   const values = (id: string) => Promise.all(offices.map((office) => valueIn(office, id)));
   await expect.poll(() => values('pump'), PATIENT).toEqual([120, 120, 120]);
   await courier.close({ discard: true });

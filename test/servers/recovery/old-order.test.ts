@@ -47,7 +47,7 @@ test('an update follows a commit that its author never heard of', async () => {
   bob.goOffline();
   await his.mutate.append('2').until('saved');
   const courier = await stage.device('bob');
-  await courier.importUnsynced(await bob.exportUnsynced());
+  await courier.importUnsynced(await bob.exportUnsynced(), { signedOnly: false });
   await expect.poll(() => onServer(hers), PATIENT).toBe('12');
   await courier.close({ discard: true });
   await append(hers, '3');

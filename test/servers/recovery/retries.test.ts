@@ -118,7 +118,7 @@ test('a retry with other arguments is left to its author if a file has brought i
   const retry = hers.conflicts.find((conflict) => conflict.name === 'add')?.retry(2);
 
   const his = await (await stage.device('bob')).open('site');
-  await (await stage.device('ann')).importUnsynced(file);
+  await (await stage.device('ann')).importUnsynced(file, { signedOnly: false });
   await expect.poll(() => valueIn(his, 'sum'), PATIENT).toBe(1);
   for (let value = 0; value < 40; value++) await his.mutate.set({ id: 'tank', value }).until('decided');
   await stage.restart();

@@ -44,7 +44,7 @@ async function start() {
   const phone = await importer.open('stock');
   const left = () => phone.read((tx) => tx.shelf.get('nails')?.count);
   expect(await left()).toBe(10);
-  const bringOriginal = async () => (await importer.importUnsynced(file))['stock']?.[0]?.until('decided');
+  const bringOriginal = async () => (await importer.importUnsynced(file, { signedOnly: false }))['stock']?.[0]?.until('decided');
   const retry = (count?: number) => laptop.conflicts[0]?.retry(count).until('decided');
   return { laptop, phone, left, bringOriginal, retry };
 }

@@ -74,7 +74,7 @@ describe('an author is told if a file has brought a lost update back', () => {
   /** Another device of Ann imports the file after Bob has changed the same row. */
   async function importAfterNewWork(stage: Stage<App>, his: Space<App>, file: Uint8Array): Promise<void> {
     await his.mutate.add(5).until('decided');
-    await (await stage.device('ann')).importUnsynced(file);
+    await (await stage.device('ann')).importUnsynced(file, { signedOnly: false });
     await expect.poll(() => valueIn(his, 'sum'), PATIENT).toBe(6);
   }
 
@@ -155,7 +155,7 @@ test('an update whose device had no commit of the space does not undo its correc
   ann.goOffline();
   await hers.mutate.set({ id: 'valve', value: 340 }).until('saved');
   const courier = await stage.device('ann');
-  await courier.importUnsynced(await ann.exportUnsynced());
+  await courier.importUnsynced(await ann.exportUnsynced(), { signedOnly: false });
   await expect.poll(() => valueIn(his, 'valve'), PATIENT).toBe(340);
   await courier.close({ discard: true });
   await his.mutate.set({ id: 'valve', value: 34 }).until('decided');
@@ -240,7 +240,7 @@ test.each([1, 2])('a pending update does not overwrite its correction, which was
   ann.goOffline();
   await hers.mutate.set({ id: 'valve', value: 340 }).until('saved');
   const courier = await stage.device('ann');
-  await courier.importUnsynced(await ann.exportUnsynced());
+  await courier.importUnsynced(await ann.exportUnsynced(), { signedOnly: false });
   await expect.poll(() => valueIn(his, 'valve'), PATIENT).toBe(340);
   await courier.close({ discard: true });
   await his.mutate.set({ id: 'valve', value: 34 }).until('decided');

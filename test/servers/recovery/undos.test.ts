@@ -21,7 +21,7 @@ test('an update that has returned by a file is undone once if its importer and i
   const importer = await stage.device('ann');
   const site = await importer.open('site');
   await valueIn(site, 'tank');
-  await importer.importUnsynced(exported);
+  await importer.importUnsynced(exported, { signedOnly: false });
   const [imported] = site.pending().map(({ id }) => site.receipt(id));
   await imported?.until('decided');
   expect(await imported?.undo().until('committed')).toMatchObject({ kind: 'applied' });

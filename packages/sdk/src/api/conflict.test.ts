@@ -48,7 +48,7 @@ test('after an upgrade of the app, pending updates and their receipts show the a
   expect(team.pending().map((update) => update.args)).toEqual([args]);
   expect(team.receipt(booked.id)?.args).toEqual(args);
   const other = await openReplica({ app: second, storage: memory() });
-  const { team: carried = [] } = await other.importUnsynced(file);
+  const { team: carried = [] } = await other.importUnsynced(file, { signedOnly: false });
   expect(carried.map((receipt) => receipt.args)).toEqual([args]);
   await Promise.all([after, other].map((one) => one.close({ discard: true })));
 });

@@ -160,11 +160,11 @@ export interface ImportOptions extends Waiting {
    */
   readonly onFailed?: (space: string, error: unknown) => void;
   /**
-   * Set this if the file comes from someone else. Only signed updates are then imported, each on
-   * behalf of its author, which requires `peers()`. Otherwise, the file is trusted as if it were
-   * your own. Default: false.
+   * Pass true if the file comes from someone else. Only signed updates are then imported, each on
+   * behalf of its author, which requires `peers()`. Pass false for the user's own file, all of
+   * whose updates are then made in their name.
    */
-  readonly signedOnly?: boolean;
+  readonly signedOnly: boolean;
 }
 
 /**

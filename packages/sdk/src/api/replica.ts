@@ -473,19 +473,19 @@ export class Replica<A extends AppDefinition> {
    * they are all `committed`. After a restart, you can import it again to get receipts for the same
    * updates.
    *
-   * With `peers()` and `signedOnly`, the file may come from another user. This replica then
-   * delivers its signed updates to the server on behalf of their authors.
+   * Pass `signedOnly: false` for such a file. With `peers()` and `signedOnly: true`, the file may
+   * come from another user. This replica then delivers its signed updates on their authors' behalf.
    *
    * If one space fails, the others are still imported, and `onFailed(space, error)` is called.
    * Without `onFailed`, the first such error is thrown. A space whose updates must take effect
    * after those of the failed one fails with it, unless the cause is a missing right.
    *
    * Errors: `bad-bundle`, `bundle-gap`, `bundle-other-user`, `bundle-other-app`,
-   * `leader-tab-silent`, `part-unavailable`, `replica-closed`, the signal's reason, and the errors
-   * of `open`. If the data never arrives because the user may not read the space, the error is
-   * `access-ended` or `forbidden`.
+   * `bad-argument`, `leader-tab-silent`, `part-unavailable`, `replica-closed`, the signal's reason,
+   * and the errors of `open`. If the data never arrives because the user may not read the space,
+   * the error is `access-ended` or `forbidden`.
    */
-  async importUnsynced(bytes: Uint8Array, options: ImportOptions = {}): Promise<Imported> {
+  async importUnsynced(bytes: Uint8Array, options: ImportOptions): Promise<Imported> {
     this.#closing.check();
     const { importUnsynced } = await this.#parts.features.unsyncedFiles();
     return importUnsynced(this.#callParts(), bytes, options);

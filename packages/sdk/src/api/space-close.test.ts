@@ -145,7 +145,7 @@ describe('space.close()', () => {
     }
     const other = await opening();
     other.goOnline();
-    const receipts = Object.values(await other.importUnsynced(await replica.exportUnsynced())).flat();
+    const receipts = Object.values(await other.importUnsynced(await replica.exportUnsynced(), { signedOnly: false })).flat();
     const outcomes = await Promise.all(receipts.map((receipt) => receipt.until('decided')));
     expect(outcomes).toEqual(names.map(() => ({ kind: 'applied' })));
     await other.close({ discard: true });

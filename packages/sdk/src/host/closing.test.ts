@@ -34,7 +34,7 @@ const waits: Readonly<Record<string, Wait>> = {
   'importUnsynced': async (signal) => {
     const room = await replica.open('room');
     room.mutate.put(put);
-    await replica.importUnsynced(await replica.exportUnsynced(), { signal });
+    await replica.importUnsynced(await replica.exportUnsynced(), { signedOnly: false, signal });
   },
 };
 

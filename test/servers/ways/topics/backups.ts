@@ -108,7 +108,7 @@ export function backups(site: Site): void {
     await restoreAll(file);
     await put(ann, team, '5 new');
     // Bob's gift reaches the server twice: from a file that another replica imports, and from Bob.
-    await endsOf(Object.values(await (await site.device('bob')).importUnsynced(unsynced)).flat());
+    await endsOf(Object.values(await (await site.device('bob')).importUnsynced(unsynced, { signedOnly: false })).flat());
     bob.goOnline();
     await expect.poll(() => bobTeam.pending(), PATIENT).toEqual([]);
     expect(await annTeam.read((tx) => tx.purse.get('money')?.euros, { timeoutMs: PATIENT.timeout })).toBe(93);

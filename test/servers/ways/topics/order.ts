@@ -56,7 +56,7 @@ export function order(site: Site): void {
     b.mutate.move({ id: 'door', to: a.id });
     a.mutate.rename({ id: 'door', title: 'Paint the door' });
     const file = await ann.exportUnsynced();
-    const imported = await (await device('ann')).importUnsynced(file);
+    const imported = await (await device('ann')).importUnsynced(file, { signedOnly: false });
     expect(await endsOf(Object.values(imported).flat())).toEqual(['applied', 'applied', 'applied']);
     expect(await titleIn(a.id, 'door')).toBe('Paint the door');
   });

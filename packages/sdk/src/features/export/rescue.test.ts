@@ -104,14 +104,14 @@ describe('a file of unsynced updates', () => {
     const again = await opening({ server, storage, offline: true });
     const file = await again.exportUnsynced();
     const other = await opening({ server });
-    expect(counts(await other.importUnsynced(file))).toEqual({ hall: 3, room: 3 });
+    expect(counts(await other.importUnsynced(file, { signedOnly: false }))).toEqual({ hall: 3, room: 3 });
     await settled(other, 'room', 'hall');
     again.goOnline();
     await settled(again, 'room', 'hall');
     expect(await values(other)).toEqual(['room:3']);
     expect(await values(other, 'hall')).toEqual(['hall:3']);
     expect(await values(again)).toEqual(['room:3']);
-    expect(counts(await other.importUnsynced(file))).toEqual({ hall: 3, room: 3 });
+    expect(counts(await other.importUnsynced(file, { signedOnly: false }))).toEqual({ hall: 3, room: 3 });
     expect((await other.open('room')).pending()).toEqual([]);
     await Promise.all([again, other].map((one) => one.close({ discard: true })));
   });
@@ -128,7 +128,7 @@ describe('a file of unsynced updates', () => {
     const other = await opening({ server });
     const { health } = await other.open('room');
     await expect.poll(() => health.stalled?.code).toBe(refusal);
-    expect(await code(other.importUnsynced(file, { timeoutMs: 5 }))).toBe(refusal);
+    expect(await code(other.importUnsynced(file, { signedOnly: false, timeoutMs: 5 }))).toBe(refusal);
     await Promise.all([first, other].map((one) => one.close({ discard: true })));
   });
 
@@ -141,8 +141,8 @@ describe('a file of unsynced updates', () => {
     await room.mutate.bump({ id: 'n' }).until('saved');
     const file = await first.exportUnsynced();
     const other = await opening({ server, offline: true });
-    expect(await code(other.importUnsynced(file, { timeoutMs: 5 }))).toBe('bundle-gap');
-    const taken = other.importUnsynced(file);
+    expect(await code(other.importUnsynced(file, { signedOnly: false, timeoutMs: 5 }))).toBe('bundle-gap');
+    const taken = other.importUnsynced(file, { signedOnly: false });
     other.goOnline();
     expect(counts(await taken)).toEqual({ room: 1 });
     await settled(other, 'room');
@@ -160,7 +160,7 @@ describe('a file of unsynced updates', () => {
     const file = await first.exportUnsynced();
     const storage = memory();
     const other = await opening({ server, storage, offline: true });
-    const { room: receipts = [] } = await other.importUnsynced(file);
+    const { room: receipts = [] } = await other.importUnsynced(file, { signedOnly: false });
     const told = () => receipts.map(({ name, stage, outcome }) => [name, stage, outcome.kind]);
     expect(told()).toEqual([
       ['put', 'local', 'applied'], ['remove', 'local', 'applied'], ['move', 'local', 'rejected'],
@@ -177,7 +177,7 @@ describe('a file of unsynced updates', () => {
     expect([changes, receipts[2]?.stage, receipts[2]?.stalled]).toEqual([1, 'committed', undefined]);
     await other.close({ discard: true });
     const again = await opening({ server, storage });
-    const { room: same = [] } = await again.importUnsynced(file);
+    const { room: same = [] } = await again.importUnsynced(file, { signedOnly: false });
     expect(same.map(({ stage, outcome }) => [stage, outcome.kind])).toEqual([
       ['committed', 'applied'], ['committed', 'applied'], ['committed', 'rejected'],
     ]);
@@ -195,7 +195,7 @@ describe('a file of unsynced updates', () => {
     const room = await other.open('room');
     await room.mutate.bump({ id: 'm' }).until('decided');
     other.goOffline();
-    const { room: [receipt] = [] } = await other.importUnsynced(file);
+    const { room: [receipt] = [] } = await other.importUnsynced(file, { signedOnly: false });
     server.space('room').primary.rollBack(1, 'two');
     other.goOnline();
     expect(await receipt?.until('committed')).toEqual({ kind: 'applied' });
@@ -216,14 +216,14 @@ describe('a file of unsynced updates', () => {
     const other = await opening({ server });
     await (await other.open('room')).mutate.bump({ id: 'm' }).until('decided');
     other.goOffline();
-    const { room: receipts = [] } = await other.importUnsynced(file);
+    const { room: receipts = [] } = await other.importUnsynced(file, { signedOnly: false });
     await Promise.all(receipts.map((receipt) => receipt.until('saved')));
-    expect(counts(await other.importUnsynced(file))).toEqual({ room: 2 });
+    expect(counts(await other.importUnsynced(file, { signedOnly: false }))).toEqual({ room: 2 });
     expect((await other.open('room')).pending()).toHaveLength(2);
     other.goOnline();
     const outcomes = await Promise.all(receipts.map((receipt) => receipt.until('decided')));
     expect(outcomes).toEqual([{ kind: 'applied' }, { kind: 'applied' }]);
-    expect(counts(await other.importUnsynced(file))).toEqual({ room: 2 });
+    expect(counts(await other.importUnsynced(file, { signedOnly: false }))).toEqual({ room: 2 });
     expect((await other.open('room')).pending()).toEqual([]);
     expect(await values(other)).toEqual(['m:1', 'n:3']);
     await Promise.all([first, other].map((one) => one.close({ discard: true })));
@@ -232,7 +232,7 @@ describe('a file of unsynced updates', () => {
   it('gives the existing receipts if the replica that wrote the file imports it', async () => {
     const first = await opening({ offline: true });
     const receipt = (await first.open('room')).mutate.bump({ id: 'n' });
-    const { room } = await first.importUnsynced(await first.exportUnsynced());
+    const { room } = await first.importUnsynced(await first.exportUnsynced(), { signedOnly: false });
     expect(room).toEqual([receipt]);
     expect(room?.[0]).toBe(receipt);
     await first.close({ discard: true });
@@ -242,11 +242,11 @@ describe('a file of unsynced updates', () => {
     const first = await opening({ offline: true });
     (await first.open('room')).mutate.bump({ id: 'n' });
     const second = await opening({ offline: true });
-    await second.importUnsynced(await first.exportUnsynced());
+    await second.importUnsynced(await first.exportUnsynced(), { signedOnly: false });
     (await second.open('room')).mutate.bump({ id: 'n' });
     const server = serverOfAnn();
     const third = await opening({ server });
-    expect(counts(await third.importUnsynced(await second.exportUnsynced()))).toEqual({ room: 2 });
+    expect(counts(await third.importUnsynced(await second.exportUnsynced(), { signedOnly: false }))).toEqual({ room: 2 });
     await settled(third, 'room');
     expect(await values(third)).toEqual(['n:2']);
     await Promise.all([first, second, third].map((one) => one.close({ discard: true })));
@@ -262,7 +262,7 @@ describe('a file of unsynced updates', () => {
     const here = await other.open('room');
     await here.importBundle(await there.exportBundle());
     there.mutate.bump({ id: 'n' });
-    const { room = [] } = await other.importUnsynced(await first.exportUnsynced());
+    const { room = [] } = await other.importUnsynced(await first.exportUnsynced(), { signedOnly: false });
     await Promise.all(room.map((receipt) => receipt.until('decided')));
     expect(await values(other)).toEqual(['n:3']);
     await Promise.all([first, other].map((one) => one.close({ discard: true })));
@@ -273,7 +273,7 @@ describe('a file of unsynced updates', () => {
     const other = await opening({ server });
     await (await other.open('room')).mutate.bump({ id: 'o' }).until('decided');
     for (let i = 0; i < 2; i++) {
-      const { room = [] } = await other.importUnsynced(file);
+      const { room = [] } = await other.importUnsynced(file, { signedOnly: false });
       const outcomes = await Promise.all(room.map((receipt) => receipt.until('decided')));
       expect(outcomes.map(({ kind }) => kind)).toEqual(['applied', 'applied', 'applied']);
     }
@@ -284,7 +284,7 @@ describe('a file of unsynced updates', () => {
   it('can be imported by its own replica after the disk was set back to a time before the updates', async () => {
     const { first, again, file } = await setBack(2);
     for (let i = 0; i < 2; i++) {
-      const { room = [] } = await again.importUnsynced(file);
+      const { room = [] } = await again.importUnsynced(file, { signedOnly: false });
       expect(room.map(({ args }) => args)).toEqual([{ id: 'n' }, { id: 'n' }]);
       await Promise.all(room.map((receipt) => receipt.until('decided')));
     }
@@ -299,7 +299,7 @@ describe('a file of unsynced updates', () => {
     const other = await opening({ offline: true });
     const here = await other.open('room');
     await here.importBundle(await there.exportBundle());
-    await other.importUnsynced(await first.exportUnsynced());
+    await other.importUnsynced(await first.exportUnsynced(), { signedOnly: false });
     expect(here.health.loaded).toBe(false);
     other.goOnline();
     await settled(other, 'room');
@@ -321,10 +321,10 @@ describe('a file of unsynced updates', () => {
     await (await other.open('room')).read(() => undefined);
     const { health } = await other.open('hall');
     await expect.poll(() => health.stalled?.code).toBe('forbidden');
-    expect(await code(other.importUnsynced(file, { timeoutMs: 5 }))).toBe('forbidden');
+    expect(await code(other.importUnsynced(file, { signedOnly: false, timeoutMs: 5 }))).toBe('forbidden');
     const missing: string[] = [];
     const { room = [] } = await other.importUnsynced(file, {
-      timeoutMs: 5, onFailed: (space) => missing.push(space),
+      signedOnly: false, timeoutMs: 5, onFailed: (space) => missing.push(space),
     });
     expect(missing).toEqual(['hall']);
     expect(await room[0]?.until('committed')).toEqual({ kind: 'applied' });
@@ -343,7 +343,7 @@ describe('a file of unsynced updates', () => {
       onReport: ({ code: of, message }) => reports.push(`${of} ${message}`),
     });
     const other = await opening({ offline: true });
-    expect(counts(await other.importUnsynced(await again.exportUnsynced()))).toEqual({ room: 1 });
+    expect(counts(await other.importUnsynced(await again.exportUnsynced(), { signedOnly: false }))).toEqual({ room: 1 });
     // The first report is from the start, the second one from the export.
     expect(reports).toEqual(['store-failed simulated', expect.stringMatching(/^store-failed .*'hall'/u)]);
     await Promise.all([again, other].map((one) => one.close({ discard: true })));
@@ -354,24 +354,38 @@ describe('a file of unsynced updates', () => {
     (await first.open('room')).mutate.bump({ id: 'n' });
     const file = await first.exportUnsynced();
     const bob = await opening({ user: 'bob', offline: true });
-    expect(await code(bob.importUnsynced(file))).toBe('bundle-other-user');
+    expect(await code(bob.importUnsynced(file, { signedOnly: false }))).toBe('bundle-other-user');
     const ann = await opening({ offline: true });
     const text = new TextDecoder().decode(file);
     const broken = [text.slice(0, -40), text.replace('bump', 'bomp'), text.split('\n')[0] ?? '', '', 'null', '{}'];
     for (const bad of broken) {
-      expect(await code(ann.importUnsynced(new TextEncoder().encode(bad)))).toBe('bad-bundle');
+      expect(await code(ann.importUnsynced(new TextEncoder().encode(bad), { signedOnly: false }))).toBe('bad-bundle');
     }
-    expect(await code(ann.importUnsynced(new Uint8Array([0xff, 0xfe])))).toBe('bad-bundle');
+    expect(await code(ann.importUnsynced(new Uint8Array([0xff, 0xfe]), { signedOnly: false }))).toBe('bad-bundle');
     const foreign = new TextEncoder().encode(text.replace(`"app":"${app.name}"`, '"app":"else"'));
-    expect(await code(ann.importUnsynced(foreign))).toBe('bundle-other-app');
+    expect(await code(ann.importUnsynced(foreign, { signedOnly: false }))).toBe('bundle-other-app');
     expect((await ann.open('room')).pending()).toEqual([]);
     await Promise.all([first, bob, ann].map((one) => one.close({ discard: true })));
+  });
+
+  it.each([undefined, {}, { signedOnly: 'no' }])('is refused with the options %j, even if it names this user', async (options) => {
+    const bob = await opening({ user: 'bob', offline: true });
+    (await bob.open('room')).mutate.bump({ id: 'n' });
+    const text = new TextDecoder().decode(await bob.exportUnsynced());
+    const renamed = new TextEncoder().encode(text.replace('"user":"bob"', '"user":"ann"'));
+    const ann = await opening({ user: 'ann', offline: true });
+
+    // reason: programs without types may leave the choice out.
+    await expect(ann.importUnsynced(renamed, options as never))
+      .rejects.toMatchObject({ code: 'bad-argument', message: expect.stringContaining('signedOnly') });
+    expect((await ann.open('room')).pending()).toEqual([]);
+    await Promise.all([bob, ann].map((one) => one.close({ discard: true })));
   });
 
   it('of a replica without unsynced updates is empty and can be imported', async () => {
     const first = await opening({ offline: true });
     await first.open('room');
-    expect(await first.importUnsynced(await first.exportUnsynced())).toEqual({});
+    expect(await first.importUnsynced(await first.exportUnsynced(), { signedOnly: false })).toEqual({});
     await first.close({ discard: true });
   });
 });

@@ -70,7 +70,7 @@ async function exportUnsynced<A extends AppDefinition>(
 
 /**
  * Errors: `bad-bundle`, `bundle-other-user`, `bundle-other-app`, `bundle-gap`, `peers-missing`,
- * `access-ended`, `forbidden`, `leader-tab-silent`, those of `open`.
+ * `bad-argument`, `access-ended`, `forbidden`, `leader-tab-silent`, those of `open`.
  */
 async function importUnsynced<A extends AppDefinition>(
   parts: RescueParts<A>, bytes: Uint8Array, options: ImportOptions,
@@ -78,11 +78,13 @@ async function importUnsynced<A extends AppDefinition>(
   mustKnowOptions('replica.importUnsynced', options, {
     timeoutMs: true, onFailed: true, signedOnly: true, signal: true,
   });
+  // Anybody can write a user's name into a file, so only the app can know where it comes from.
+  if (typeof options?.signedOnly !== 'boolean') throw originUnknown();
   const { app, user, spaces } = decodeUnsynced(bytes);
   if (app !== parts.app.name) {
     throw new OxbowError('bundle-other-app', `The file belongs to the app '${app}', not to '${parts.app.name}'.`);
   }
-  if (options.signedOnly !== true) mustBeSameUser(user, parts.user);
+  if (!options.signedOnly) mustBeSameUser(user, parts.user);
   else if (parts.files === undefined) {
     throw new OxbowError('peers-missing', '`signedOnly` needs peers() in `sync`. Add it from @oxbow/sdk/peers.');
   }
@@ -167,7 +169,7 @@ async function beginImport<A extends AppDefinition>(
   rescue: RescueParts<A>, one: Written, order: FileOrder, options: ImportOptions,
 ): Promise<(lead: () => Promise<void>) => Promise<readonly Receipt[]>> {
   const { space } = one;
-  const hasUnsigned = options.signedOnly !== true;
+  const hasUnsigned = !options.signedOnly;
   if (hasUnsigned) order.add(space, updatesIn(one.bundle));
   return withSpace(rescue, space, options, async (lent) => {
     const signed = await readSignedPart(rescue, lent, one, options);
@@ -199,7 +201,7 @@ async function readSignedPart<A extends AppDefinition>(
   rescue: RescueParts<A>, lent: LentSpace<A>, { space, signed, writer }: Written,
   options: ImportOptions,
 ): Promise<OwnInFile> {
-  if (options.signedOnly === true) {
+  if (options.signedOnly) {
     if (signed === undefined || !hasUpdates(signed)) {
       throw new OxbowError('bad-bundle', `The file has no signed updates of '${space}'. Only its own user can import it.`);
     }
@@ -225,7 +227,7 @@ async function takeUpdates<A extends AppDefinition>(
   const { closing } = rescue;
   const { replica, space } = lent;
   let updates = takeSigned(one.own, replica);
-  if (options.signedOnly !== true) {
+  if (!options.signedOnly) {
     const take = (): void => takeUnsynced(one, replica);
     await whenNoGap({ ...rescue, ...lent }, take, (fn) => replica.subscribe(fn), options);
     updates = [...updatesIn(one.bundle), ...updates];
@@ -317,6 +319,11 @@ function leftOut(space: SpaceId, cause: unknown): OxbowError {
   if (!(cause instanceof OxbowError)) throw cause;
   return new OxbowError(cause.code, `The file lacks the unsynced updates of '${space}': ${cause.message}`, { cause });
 }
+
+const originUnknown = (): OxbowError => new OxbowError(
+  'bad-argument',
+  "Tell importUnsynced where the file comes from. Pass { signedOnly: false } for the user's own file, which can make changes in their name, or { signedOnly: true } for anybody else's.",
+);
 
 const writtenElsewhere = (): OxbowError => new OxbowError(
   'undo-unknown',

@@ -200,7 +200,7 @@ test('waiting updates are done exactly once after a move into the database, and 
     const waiting = [home.mutate.give({ to: 'other', amount: 10 }), home.mutate.put({ id: long, text: `${given}` })];
     // The server gets these updates before the move, from a file. Their author does not learn of
     // it.
-    const imported = await (await replicaOf(running)).importUnsynced(await replica.exportUnsynced());
+    const imported = await (await replicaOf(running)).importUnsynced(await replica.exportUnsynced(), { signedOnly: false });
     for (const receipt of Object.values(imported).flat()) await receipt.until('decided');
     waiting.push(home.mutate.give({ to: 'other', amount: 20 }), home.mutate.put({ id: long, text: 'last' }));
     given += 30;
