@@ -205,8 +205,22 @@ describe('runReport', () => {
     await Promise.all(['{a}/may', '{b}/may', '{c}/may', '{d}/may'].map((space) => book(boss, space, 'a', space, 1)));
     await (await boss.open('{a}')).mutate.join('ann').until('decided');
     rights.set('ann', { '{a*': 'ask', '{b*': 'ask', '{c}/may': 'r', '{d}/may': 'w' });
-    const { values } = await runReport(await device('ann'), 'hours', { spaces: '{*' });
+    const { values } = await runReport(await device('ann'), 'hours', { spaces: '{*', readableOnly: true });
     expect([...values.keys()]).toEqual(['{a}/may', '{c}/may']);
+  });
+
+  it('fails if the token lacks the right to a part of its spaces, instead of giving a lower total', async () => {
+    const boss = await device();
+    await Promise.all(['a', 'b'].map((team) => book(boss, `part/${team}`, 'a', 'red', 1)));
+    rights.set('cat', { 'part/a': 'r', 'part/b': 'w', 'asked/*': 'ask' });
+    const cat = await device('cat');
+
+    const partial = { code: 'report-partial', message: expect.stringContaining('readableOnly') };
+    for (const spaces of ['part/*', 'part/b', 'asked/*']) {
+      await expect(runReport(cat, 'hours', { spaces }), spaces).rejects.toMatchObject(partial);
+      await expect(liveReport(cat, 'hours', { spaces }).next(), spaces).rejects.toMatchObject(partial);
+    }
+    expect((await runReport(cat, 'hours', { spaces: 'part/a' })).values.get('red')).toBe(1);
   });
 
   it.each([
@@ -306,6 +320,17 @@ describe('liveReport', () => {
     await last;
   });
 
+  it('fails when its token loses the right to a part of its spaces', async () => {
+    const boss = await device();
+    await Promise.all(['a', 'b'].map((team) => book(boss, `shrinking/${team}`, 'a', 'red', 1)));
+    const rounds = liveReport(await device('dan'), 'hours', { spaces: 'shrinking/*', everyMs: 0 });
+    expect((await rounds.next()).value.values.get('red')).toBe(2);
+
+    rights.set('dan', { 'shrinking/a': 'r' });
+    await node.reauthorize('dan');
+    await expect(rounds.next()).rejects.toMatchObject({ code: 'report-partial' });
+  });
+
   it('follows the rights of its user', async () => {
     const boss = await device();
     const sites = await Promise.all(['{live.a}', '{live.b}'].map(async (site) => {
@@ -314,7 +339,7 @@ describe('liveReport', () => {
     }));
     await sites[0]?.mutate.join('bob').until('decided');
     rights.set('bob', { '{*': 'ask' });
-    const rounds = liveReport(await device('bob'), 'hours', { spaces: '{live.*', everyMs: 0 });
+    const rounds = liveReport(await device('bob'), 'hours', { spaces: '{live.*', everyMs: 0, readableOnly: true });
     const next = async () => [...(await rounds.next()).value.values.keys()];
     expect(await next()).toEqual(['{live.a}']);
     await sites[0]?.mutate.leave('bob').until('decided');

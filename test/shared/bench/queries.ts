@@ -128,7 +128,7 @@ async function searchTimes(tracker: Tracker, how: 'query' | 'report'): Promise<F
   const [device, spaces] = [await tracker.device('u0'), archiveOf(0)];
   const search = (args: string): Promise<number> => tracker.serverMs(() => (how === 'query'
     ? fetchQuery(device, 'search', { spaces, args, ...PATIENT })
-    : runReport(device, 'search', { spaces: `${ROOT}/done/*`, args, ...PATIENT })));
+    : runReport(device, 'search', { spaces: `${ROOT}/done/*`, args, readableOnly: true, ...PATIENT })));
   const coldMs = await search(rareWord(0));
   const warm: number[] = [];
   for (let run = 1; run <= WARM_RUNS; run++) warm.push(await search(rareWord(run)));

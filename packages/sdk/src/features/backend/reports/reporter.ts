@@ -39,6 +39,8 @@ export interface ReportCall {
   /** The name of a space, or a prefix and `*`. */
   readonly spaces: string;
   readonly args: Value;
+  /** Spaces that the user may not read are left out, instead of failing the round. */
+  readonly readableOnly?: boolean | undefined;
 }
 
 /** How far a running report has got. */
@@ -117,6 +119,8 @@ export class Reporter {
   readonly #definition: ReportDefinition;
   readonly #args: EncodedValue;
   readonly #watch: HeadWatch;
+  readonly #spaces: string;
+  readonly #readableOnly: boolean;
   /** The history in which the kept results count. */
   #history = '';
   readonly #kept = new Map<SpaceId, Kept>();
@@ -127,9 +131,12 @@ export class Reporter {
    * `changed` is called when `isBehind` may have become true. Call `stop` in the end. Errors:
    * `report-unknown`, `args-invalid`, `args-too-large`, `bad-value`.
    */
-  constructor(parts: ReporterParts, { report, spaces, args }: ReportCall, changed = NOTHING) {
+  constructor(parts: ReporterParts, call: ReportCall, changed = NOTHING) {
+    const { report, spaces, args, readableOnly } = call;
     this.#parts = parts;
     this.#report = report;
+    this.#spaces = spaces;
+    this.#readableOnly = readableOnly === true;
     this.#definition = reportOf(parts.app, report);
     reportArgs(this.#definition, report, copyValue(args));
     this.#args = encodeValue(copyValue(args));
@@ -144,9 +151,15 @@ export class Reporter {
   /** True if another round may find other values. */
   get isBehind(): boolean {
     const { heads, history } = this.#watch;
+    if (this.#lacksRights) return true;
     if (history !== this.#history || heads.size !== this.#kept.size) return true;
     for (const [space, csn] of heads) if (!this.#covers(space, csn)) return true;
     return false;
+  }
+
+  /** The server never names a space that the user can't read, so only the token tells this. */
+  get #lacksRights(): boolean {
+    return this.#watch.isPartial && !this.#readableOnly;
   }
 
   /** Only one round may run at a time. */
@@ -178,6 +191,7 @@ export class Reporter {
     // A task would find this out, too, but a new server has no space to send one to.
     const refusal = lacksPast ? refusalOf('', { code: 'history-off' }) : undefined;
     if (refusal !== undefined) return this.#finish(round, refusal);
+    if (this.#lacksRights) return this.#finish(round, partial(this.#report, this.#spaces));
     for (const space of this.#kept.keys()) {
       if (history !== this.#history || !heads.has(space)) this.#keep(space, undefined);
     }
@@ -276,6 +290,7 @@ export class Reporter {
       return tooSlow(this.#report, space);
     }
     if (code === 'forbidden') {
+      if (!this.#readableOnly) return partial(this.#report, this.#spaces);
       return { pairs: undefined, csn: this.#watch.heads.get(space), isForbidden: true };
     }
     const since = typeof past === 'number' ? past : undefined;
@@ -351,6 +366,11 @@ const keptChars = (kept: Kept | undefined): number =>
 
 const unreadable = (space: string): OxbowError => new OxbowError(
   'bad-message', `Cannot read the server's result for '${space}'. Update all nodes.`,
+);
+
+const partial = (report: string, spaces: string): OxbowError => new OxbowError(
+  'report-partial',
+  `The report '${report}' could miss spaces, because the token doesn't give the right to read '${spaces}'. Give it that right, or pass readableOnly: true to count only the spaces that this user may read.`,
 );
 
 const tooSlow = (report: string, space: string): OxbowError => new OxbowError(

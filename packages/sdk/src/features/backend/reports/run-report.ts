@@ -13,8 +13,13 @@ import { Reporter, type ReportProgress } from './reporter.js';
 
 /** Options of `runReport` and `liveReport`. */
 export interface ReportCallOptions extends Waiting {
-  /** A prefix and `*`, or the name of one space. Only spaces that the user may read count. */
+  /** A prefix and `*`, or the name of one space. */
   readonly spaces: string;
+  /**
+   * Counts only the spaces that the user may read. By default, the call fails with `report-partial`
+   * unless the token itself gives the right to read all of `spaces`.
+   */
+  readonly readableOnly?: boolean;
   /** Called whenever one more space has its result. */
   readonly onProgress?: (progress: ReportProgress) => void;
   /**
@@ -64,8 +69,8 @@ type AnyOptions = ReportCallOptions & { readonly args?: Value };
  * `map`, so no rows are downloaded. They must keep history (`oxbow serve --history 1h`).
  *
  * Errors: `report-failed`, `report-too-large`, `report-too-slow`, `report-unavailable`,
- * `report-unknown`, `args-invalid`, `history-off`, `history-missing`, `app-outdated`,
- * `replica-closed`, or the signal's reason.
+ * `report-unknown`, `report-partial`, `args-invalid`, `history-off`, `history-missing`,
+ * `app-outdated`, `replica-closed`, or the signal's reason.
  *
  * @example
  * ```ts
@@ -81,6 +86,7 @@ export async function runReport<A extends AppDefinition, N extends ReportName<A>
   const parts = partsOf(replica, options, "runReport(replica, name, { spaces: 'team/*', args })");
   mustKnowOptions<RunReportOptions & { args?: unknown }>('runReport', options, {
     spaces: true, args: true, at: true, onProgress: true, timeoutMs: true, signal: true,
+    readableOnly: true,
   });
   const { at = 'now', timeoutMs = 30_000 } = options;
   const atUs = at === 'now' ? undefined : momentOf(at);
@@ -115,6 +121,7 @@ export async function* liveReport<A extends AppDefinition, N extends ReportName<
   const { closing, clock } = parts;
   mustKnowOptions<LiveReportOptions & { args?: unknown }>('liveReport', options, {
     spaces: true, args: true, everyMs: true, onProgress: true, timeoutMs: true, signal: true,
+    readableOnly: true,
   });
   const { everyMs = 1_000, signal } = options;
   if (!isDuration(everyMs)) throw badArgument('0 or more as everyMs', usage);
@@ -163,10 +170,10 @@ function partsOf<A extends AppDefinition>(
 }
 
 const reporterOf = <A extends AppDefinition>(
-  { app, clock, page }: CallParts<A>, report: string, { spaces, args }: AnyOptions,
+  { app, clock, page }: CallParts<A>, report: string, { spaces, args, readableOnly }: AnyOptions,
   changed?: () => void,
-): Reporter =>
-  new Reporter({ app, clock, host: () => page.present }, { report, spaces, args }, changed);
+): Reporter => new Reporter(
+  { app, clock, host: () => page.present }, { report, spaces, args, readableOnly }, changed);
 
 function round<A extends AppDefinition, V>(
   { closing, clock }: CallParts<A>, reporter: Reporter, options: AnyOptions,
