@@ -81,7 +81,7 @@ async function serve({ onTestFinished }: TestContext, cwd: string, rights: objec
 
 test.concurrent('three commands and two short files bring the rows of a database to a device', async (context) => {
   const url = await postgres.createDatabase();
-  await query(url, "create table products (id serial primary key, name text); insert into products (name) values ('Saw')");
+  await query(url, "create table products (id serial primary key, name text, cost int default 7); insert into products (name) values ('Saw')");
   const section = sectionOf(START);
   const files = filesIn(section);
   const commands = [...section.matchAll(/^oxbow (.*) ([>|]) (.*)$/gm)];
@@ -191,7 +191,7 @@ test.concurrent('init keeps odd names, changes nothing, and its schemas accept t
   const init = (...args: string[]) => oxbow('mirror', 'init', '--database', url, ...args);
   const objects = () => query(url, 'select (select count(*) from pg_class), (select count(*) from pg_proc) as functions');
   const before = await objects();
-  const printed = await init('My Shop.Price "list"; $body$', 'user', '--space', `'odd/' || "$body$"`, '--spaces', 'odd/*');
+  const printed = await init('My Shop.Price "list"; $body$:*', 'user:*', '--space', `'odd/' || "$body$"`, '--spaces', 'odd/*');
   expect(await objects()).toEqual(before);
   const [, tables = '', options = '', sql = ''] = printed.split(FILE_HEADER);
   await query(url, sql);
@@ -205,7 +205,20 @@ test.concurrent('init keeps odd names, changes nothing, and its schemas accept t
   await expect.poll(() => rows('odd/2', 'user_')).toMatchObject([{ tags: { a: '1', b: null }, grid: [[1]], undeclared: [[2]] }]);
   await expect(init('loose')).rejects.toThrow(/public.loose has no key/);
   await expect(init('User')).rejects.toThrow(/has no table 'User'/);
-  await expect(init('user', '--space', 'shop', '--spaces', '*')).rejects.toThrow(/column "shop" does not exist/);
+  await expect(init('user:*', '--space', 'shop', '--spaces', '*')).rejects.toThrow(/column "shop" does not exist/);
+});
+
+test.concurrent('init prints only the key and the columns that it was given, and has no default', async ({ expect }) => {
+  const url = await postgres.createDatabase();
+  await query(url, 'create table staff (id int primary key, name text, password_hash text)');
+  const init = (table: string) => oxbow('mirror', 'init', '--database', url, table);
+
+  const printed = await init('staff:name');
+  expect(printed).toContain("columns: 'id, name',");
+  expect(printed).not.toContain('password_hash');
+  expect(await init('staff:*')).toContain("columns: 'id, name, password_hash',");
+  await expect(init('staff')).rejects.toThrow(/Name the columns of 'staff'.*It has id,name,password_hash/);
+  await expect(init('staff:nmae')).rejects.toThrow(/has no column 'nmae'/);
 });
 
 test.concurrent('init follows the foreign keys, so that each store gets its rentals and payments', async (context) => {

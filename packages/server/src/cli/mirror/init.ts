@@ -29,14 +29,14 @@ const SCHEMAS: Readonly<Partial<Record<string, string>>> = {
 const TAKEN = ['now', 'user', 'id', 'random', 'in', 'then'];
 
 /** Errors: `config-invalid`, `bad-mirror`, `database-url`, and those of a connection. */
-export async function initText(names: readonly string[], flags: InitFlags): Promise<string> {
+export async function initText(wanted: readonly string[], flags: InitFlags): Promise<string> {
   const { name, spaces = 'catalogue', space = `'${spaces.replaceAll("'", "''")}'` } = flags;
   const isPlain = flags.space === undefined ? !spaces.endsWith('*') : flags.spaces !== undefined;
   if (!isPlain || !isSpaceId(spaces)) {
     throw new OxbowError('config-invalid', "Give --spaces with the name of one space, or both flags: --space \"'shop/' || shop_id\" --spaces 'shop/*'.");
   }
   const taken = new Set(TAKEN);
-  const found = await readTables(flags, names, space);
+  const found = await readTables(flags, wanted, space);
   for (const warning of found.flatMap((table) => warningsOf(table, space))) complain(warning);
   const tables = found.map((table) =>
     definitionOf(table, freeName(table.name.replace(/\W+/g, '_').replace(/^(?=\d)/, '_').slice(0, 50), taken), space));
@@ -50,7 +50,6 @@ import { z } from 'zod';
 export const outside = mirrored({
 ${tables.map(({ definition }) => definition).join('')}});`,
     options: `// mirror-options.ts
-// All listed columns go to the devices. Remove those that must not, here and in the schemas.
 export const options = {
   name: ${text(name)},
   spaces: ${text(spaces)},
@@ -68,8 +67,12 @@ ${parents}      space: ${text(space)},
   return flags.only === undefined ? Object.values(files).join('\n\n') : files[flags.only];
 }
 
-/** `chains` lead to the columns of the space. The first one is proposed. */
-type PlacedTable = Table & { readonly chains: readonly Chain[] };
+interface PlacedTable extends Table {
+  /** These lead to the columns of the space. The first one is proposed. */
+  readonly chains: readonly Chain[];
+  /** The columns that go to the devices. */
+  readonly shown: readonly Column[];
+}
 
 /** With `parents`, a condition such as `deleted_at is null` sees only the last parent's column. */
 function warningsOf({ sql, columns, chains: [chain = []] }: PlacedTable, space: string): string[] {
@@ -85,20 +88,35 @@ function warningsOf({ sql, columns, chains: [chain = []] }: PlacedTable, space: 
 }
 
 function readTables(
-  { database, through }: InitFlags, names: readonly string[], space: string,
+  { database, through }: InitFlags, wanted: readonly string[], space: string,
 ): Promise<PlacedTable[]> {
   return Connection.using(readDatabaseUrl(database), async (connection) => {
     await connection.query('begin isolation level read committed read only');
     const preferred: string[] = [];
     for (const name of through?.split(',') ?? []) preferred.push((await readTable(connection, name)).sql);
     const tables = new Map<string, PlacedTable>();
-    for (const name of names) {
-      const table = await readTable(connection, name);
+    for (const argument of wanted) {
+      const [, name = argument, list] = /^(.+):([^:]*)$/su.exec(argument) ?? [];
+      const table = await withDimensions(connection, await readTable(connection, name));
+      const shown = chosenColumns(table, name, list);
       const chains = await chainsToSpace(connection, table.sql, space, preferred);
-      tables.set(table.sql, { ...await withDimensions(connection, table), chains });
+      tables.set(table.sql, { ...table, chains, shown });
     }
     return [...tables.values()];
   });
+}
+
+/** Only the team knows what is secret, so there is no default. Errors: `config-invalid`. */
+function chosenColumns({ key, columns }: Table, table: string, list = ''): readonly Column[] {
+  if (list === '*') return columns;
+  const all = columns.map(({ name }) => name);
+  const chosen = [...key, ...list.split(',')];
+  const unknown = chosen.find((name) => !all.includes(name));
+  if (unknown === undefined) return columns.filter(({ name }) => chosen.includes(name));
+  const problem = list === ''
+    ? `Name the columns of '${table}' that devices may see`
+    : `The table '${table}' has no column '${unknown}'. Name those that devices may see`;
+  throw new OxbowError('config-invalid', `${problem}, as in '${table}:a,b', or take all with '${table}:*'. It has ${all.join(',')}.`);
 }
 
 /**
@@ -116,9 +134,9 @@ function parentsText([chain = [], ...others]: readonly Chain[]): string {
 }
 
 function definitionOf(table: PlacedTable, id: string, space: string) {
-  const names = new Set(table.columns.map(({ name }) => name));
+  const names = new Set(table.shown.map(({ name }) => name));
   const [single] = table.key.length === 1 ? table.key : [];
-  const fields = table.columns.map((column) =>
+  const fields = table.shown.map((column) =>
     ({ ...column, field: isReserved(column.name) ? freeName(column.name, names) : column.name }));
   const key = fields.find(({ name }) => name === single)?.field ?? freeName('key', names);
   const schemas = [

@@ -8,7 +8,7 @@ export function mirrorCommand(): Command {
     .description('Helps to mirror tables of your own PostgreSQL database to the devices.')
     .addCommand(new Command('init')
       .description('Prints table definitions, options and the SQL to install. Changes nothing in the database.')
-      .argument('<tables...>', 'tables that the database owns: `products`, `sales.Price list`')
+      .argument('<tables...>', 'tables that the database owns, each with the columns that devices may see besides its key: `products:name,price`, `sales.Price list:*`')
       .requiredOption('--database <url>', 'your database: postgres://USER@HOST/DATABASE')
       .option('--name <name>', 'the name of the mirror', 'main')
       .option('--space <sql>', 'SQL that gives the space of a row: `\'shop/\' || shop_id` (default: the one space of --spaces)')
