@@ -211,7 +211,7 @@ describe.concurrent('the deputy of a group', () => {
     heal[1]?.();
     await world.link(bob, cat);
     await has(ann, { role: 'primary', split: [{ primary: 'bob', view: 3 }] });
-    await has(bob, { role: 'primary', split: [{ primary: 'ann', view: 3 }] });
+    await has(bob, { role: 'primary', split: [{ primary: 'ann', view: 4 }] });
     expect([ann, bob, cat].map(({ group }) => group.state.error?.code)).toEqual(Array(3).fill('group-split'));
     expect(cat.seen.reports.map(({ code }) => code)).toContain('group-split');
 

@@ -193,7 +193,7 @@ export class DeviceGroupHost implements GroupLinkOwner, WayToPrimary {
     return {
       user, primary, error, lacks,
       role: isPrimary === true ? 'primary' : isDeputy ? 'deputy' : isMember ? 'member' : 'joining',
-      deputy: views?.own.view.deputy?.user,
+      deputy: (views?.own.view.outgoing?.[0] ?? views?.own.view.deputy)?.user,
       view: views?.own.view.number,
       split: views?.rivals.map(({ view }) =>
         ({ primary: view.primary.user, view: view.number })) ?? [],

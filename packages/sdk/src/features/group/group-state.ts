@@ -10,7 +10,7 @@ export interface GroupState {
   readonly user: string | undefined;
   /** The user whose device commits. */
   readonly primary: string | undefined;
-  /** The user whose device can take over. */
+  /** The user whose device can take over. It changes once the next deputy has all that it needs. */
   readonly deputy: string | undefined;
   /** The number of the view that this device follows. It grows with each change of these roles. */
   readonly view: number | undefined;

@@ -175,7 +175,8 @@ export class Group extends GroupTransport {
 
   /**
    * Call this on the primary to make this user's connected device the deputy, replacing any earlier
-   * one. It resolves once that device has the group's key and all spaces.
+   * one. It resolves once that device has the group's key and all spaces. Until then, the earlier
+   * deputy can still take over.
    *
    * Errors: `deputy-unreachable`, `group-not-primary`, `primary-full`, `bad-argument`.
    */

@@ -17,9 +17,10 @@ import type { ReplicaHost } from '../../host/replica-host.js';
 import { OxbowError, type SpaceId } from '../../protocol/index.js';
 import type { PeerMachine } from '../peers/machine/peer-machine.js';
 import type { Admission } from './admission.js';
+import { afterDismissals, afterNaming, isDeputyIn } from './machine/deputies.js';
 import type { GroupLink, LinkSuccession } from './machine/group-link.js';
 import { selfOf, withViews, type GroupRecord } from './machine/record.js';
-import { readView, signView, type SignedView, type View } from './machine/view.js';
+import { readView, signView, type Deputies, type SignedView, type View } from './machine/view.js';
 import { viewsOf, withView, type Views } from './machine/views.js';
 import type { SpaceImage, SpaceRights } from './primary-code.js';
 import type { PrimaryRole, RunningPrimary } from './primary-role.js';
@@ -135,8 +136,8 @@ export class Succession implements LinkSuccession {
       if (record.key !== key) return record;
       // The view that names this device may still wait for the disk. The key is not sent again.
       const next = [...this.#unsaved.values()].reduce(recordWith, record);
-      const deputy = viewsOf(next.views ?? [])?.own.view.deputy;
-      return deputy?.device === selfOf(record).device ? { ...next, groupSecret } : record;
+      const view = viewsOf(next.views ?? [])?.own.view;
+      return view && isDeputyIn(view, selfOf(record).device) ? { ...next, groupSecret } : record;
     }, () => {
       // A new deputy saves its before-images at the end of a turn.
       this.#parts.host.machine.endTurnSoon();
@@ -171,25 +172,54 @@ export class Succession implements LinkSuccession {
       const awaitCopy: Done<void> = (named) => {
         if (!named.ok) return done(named);
         const { length } = this.#group.roster.spaces;
-        const hasAll = (link: GroupLink): boolean =>
-          link.device === device && (link.copied ?? -1) >= length;
-        this.#parts.when(
-          () => [...this.#group.links.values()].find(hasAll), () => unreachable(user),
-          (found) => done(found.ok ? succeeded(undefined) : found));
+        const isReady = (): true | undefined => this.#hasCopied(device, length) || undefined;
+        this.#parts.when(isReady, () => unreachable(user), (found) => {
+          if (!found.ok) done(found);
+          else this.#dismiss(door, length, done);
+        });
       };
       door.listSpaces((listed) => {
         if (!listed.ok) return done(listed);
-        this.#sign(door, ({ own: { view } }) => (view.deputy?.device === device
-          ? undefined : { parents: [view], deputy: { user, device } }), awaitCopy);
+        this.#signDeputies(door, (view) => afterNaming(view, { user, device }), awaitCopy);
       });
     });
+  }
+
+  /** True if the device is the named deputy, and has the key and at least so many spaces. */
+  #hasCopied(device: string, spaces: number): boolean {
+    return [...this.#group.links.values()]
+      .some((link) => link.device === device && (link.copied ?? -1) >= spaces);
+  }
+
+  /** `spaces`: how many the named deputy must have before the outgoing ones leave. */
+  #afterDismissals(view: View, spaces: number): Deputies | undefined {
+    return afterDismissals(view, {
+      mayStay: (device) => readsAll(memberWith(this.#group.roster, device)?.spaces ?? {}),
+      hasAll: (device) => this.#hasCopied(device, spaces),
+    });
+  }
+
+  #dismiss(door: Admission, spaces: number, done: Done<void>): void {
+    const view = this.views?.own.view;
+    const isDue = view !== undefined && this.#afterDismissals(view, spaces) !== undefined;
+    if (!isDue) return done(succeeded(undefined));
+    this.#signDeputies(door, (newest) => this.#afterDismissals(newest, spaces), done);
+  }
+
+  #signDeputies(
+    door: Admission, next: (view: View) => Deputies | undefined, done: Done<void>,
+  ): void {
+    this.#sign(door, ({ own: { view } }) => {
+      const deputies = next(view);
+      return deputies && { parents: [view], deputies };
+    }, done);
   }
 
   /** See `Group.endSplit`. */
   endSplit(done: Done<void>): void {
     this.#group.asPrimary(done, (door) => {
       this.#sign(door, ({ own, rivals }) => (rivals.length === 0 ? undefined : {
-        parents: [own, ...rivals].map(({ view }) => view), deputy: own.view.deputy,
+        parents: [own, ...rivals].map(({ view }) => view), deputies: own.view,
       }), done);
     });
   }
@@ -197,7 +227,7 @@ export class Succession implements LinkSuccession {
   /** Signs a view in which primary and history stay. `next` returns undefined if none is needed. */
   #sign(
     door: Admission,
-    next: (views: Views) => Pick<View, 'deputy'> & { parents: readonly View[] } | undefined,
+    next: (views: Views) => { parents: readonly View[]; deputies: Deputies } | undefined,
     done: Done<void>,
   ): void {
     let isOurs = false;
@@ -206,9 +236,9 @@ export class Succession implements LinkSuccession {
       isOurs = record?.isPrimary === true && record.history === door.history && !this.isDeposed;
       const plan = views && isOurs ? next(views) : undefined;
       if (record === undefined || plan === undefined) return record;
-      const { parents, deputy } = plan;
+      const { parents, deputies: { deputy, outgoing } } = plan;
       const id = this.#parts.newId();
-      const view = { id, history: door.history, primary: selfOf(record), deputy };
+      const view = { id, history: door.history, primary: selfOf(record), deputy, outgoing };
       return recordWith(record, signView(parents, view, (text) => door.sign(text)));
     }, (saved) => done(!saved.ok || isOurs ? saved : failed(replaced())));
   }
@@ -235,7 +265,7 @@ export class Succession implements LinkSuccession {
     }, (prepared) => {
       if (!prepared.ok) return end(prepared);
       if (this.#endTakeOver !== end) return;
-      this.#beginHistory(parent, isLost ? parent.deputy : undefined, prepared.value, end);
+      this.#beginHistory(parent, isLost ? parent : {}, prepared.value, end);
     });
   }
 
@@ -248,7 +278,7 @@ export class Succession implements LinkSuccession {
     const parent = this.views?.own.view;
     if (parent?.history !== history || history === this.#freshHistory) return;
     this.#freshHistory = history;
-    this.#beginHistory(parent, parent.deputy, undefined, (begun) => {
+    this.#beginHistory(parent, parent, undefined, (begun) => {
       if (begun.ok) return;
       // The device that is ahead comes again.
       this.#freshHistory = undefined;
@@ -258,7 +288,7 @@ export class Succession implements LinkSuccession {
 
   /** `copy`: gives the spaces for the store, or the reason not to go on. Default: they stay. */
   #beginHistory(
-    parent: View, deputy: View['deputy'],
+    parent: View, { deputy, outgoing }: Deputies,
     copy: (() => readonly SpaceImage[] | OxbowError) | undefined, done: Done<void>,
   ): void {
     const isOutdated = (): boolean =>
@@ -274,7 +304,7 @@ export class Succession implements LinkSuccession {
       if (spaces instanceof OxbowError) return end(failed(spaces));
       const key = code.keyOf(record.groupSecret);
       const history = this.#parts.newId();
-      const made = { id: history, history, primary: selfOf(record), deputy };
+      const made = { id: history, history, primary: selfOf(record), deputy, outgoing };
       const view = signView([parent], made, (text) => key.sign(text));
       store.begin({ history, spaces, note: JSON.stringify(view.signed) }, (begun) => {
         if (!begun.ok) return end(begun);
@@ -313,15 +343,17 @@ export class Succession implements LinkSuccession {
     if (!this.#group.isLeaderTab) return this.#endTakeOver?.(failed(replicaClosed()));
     const { door, roster } = this.#group;
     if (this.isDeputy) for (const space of roster.spaces) this.#open(space);
-    const deputy = this.views?.own.view.deputy;
-    if (door === undefined || deputy === undefined) return;
+    const view = this.views?.own.view;
+    if (door === undefined || view?.deputy === undefined) return;
     door.listSpaces();
-    if (this.#isDismissing || readsAll(memberWith(roster, deputy.device)?.spaces ?? {})) return;
-    // The deputy was removed, or invited again with fewer rights.
+    const { length } = roster.spaces;
+    if (this.#isDismissing || this.#afterDismissals(view, length) === undefined) return;
     this.#isDismissing = true;
-    this.#sign(door, ({ own: { view } }) =>
-      (view.deputy?.device === deputy.device ? { parents: [view] } : undefined), () => {
-      this.#parts.host.config.clock.after(RETRY_MS, () => { this.#isDismissing = false; });
+    this.#dismiss(door, length, ({ ok }) => {
+      this.#parts.host.config.clock.after(ok ? 0 : RETRY_MS, () => {
+        this.#isDismissing = false;
+        this.#parts.changed();
+      });
     });
   }
 

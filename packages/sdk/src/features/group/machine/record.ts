@@ -5,6 +5,7 @@
 import { OxbowError, type Signed } from '../../../protocol/index.js';
 import { sealed, unsealed } from '../../../replica/disk/store-keys.js';
 import type { PersistOp } from '../../../replica/primitives/outputs.js';
+import { isDeputyIn } from './deputies.js';
 import { deviceOf } from './secrets.js';
 import type { GroupDevice } from './view.js';
 import { textsOf, type Views } from './views.js';
@@ -37,9 +38,9 @@ export const selfOf = ({ user, secret }: GroupRecord): GroupDevice =>
 
 /** A device that the view no longer names forgets the key, and so can never serve again. */
 export function withViews(record: GroupRecord, views: Views): GroupRecord {
-  const { history, primary, deputy } = views.own.view;
+  const { history, primary } = views.own.view;
   const { device } = selfOf(record);
-  const isNamed = primary.device === device || deputy?.device === device;
+  const isNamed = primary.device === device || isDeputyIn(views.own.view, device);
   const groupSecret = isNamed ? record.groupSecret : undefined;
   return {
     ...record, views: textsOf(views), history, primary: primary.user, groupSecret,

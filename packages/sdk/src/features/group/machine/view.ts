@@ -20,14 +20,19 @@ export interface GroupDevice {
   readonly device: string;
 }
 
-export interface View {
+export interface Deputies {
+  readonly deputy?: GroupDevice | undefined;
+  /** Earlier deputies, the oldest first, who stay until `deputy` can take over (deputies.ts). */
+  readonly outgoing?: readonly GroupDevice[] | undefined;
+}
+
+export interface View extends Deputies {
   /** Random. */
   readonly id: string;
   /** 1 for the first view, and higher than those of all its ancestors. It is only for people. */
   readonly number: number;
   readonly history: string;
   readonly primary: GroupDevice;
-  readonly deputy?: GroupDevice | undefined;
   /** The ids of earlier views, the parents first. */
   readonly ancestors: readonly string[];
 }
@@ -43,6 +48,7 @@ export interface SignedView {
  * which a person can end like any other.
  */
 export const ANCESTORS_MAX = 256;
+export const OUTGOING_MAX = 4;
 export const VIEW_CHARS_MAX = 32 * 1024;
 
 /** Only the group's key signs views. Each group has its own, so the text need not name it. */
@@ -54,12 +60,12 @@ export const viewCheck = (key: string, { text: content, signature }: Signed): Si
 /** `parents`: none for the first view of a group. `sign`: with the group's key. */
 export function signView(
   parents: readonly View[],
-  { id, history, primary, deputy }: Omit<View, 'number' | 'ancestors'>,
+  { id, history, primary, deputy, outgoing }: Omit<View, 'number' | 'ancestors'>,
   sign: (text: string) => string,
 ): SignedView {
   const number = 1 + Math.max(0, ...parents.map((parent) => parent.number));
   const content = JSON.stringify({
-    id, number, history, primary, deputy, ancestors: ancestorsFrom(parents),
+    id, number, history, primary, deputy, outgoing, ancestors: ancestorsFrom(parents),
   });
   const signed = { text: content, signature: sign(signable(content)) };
   return readView(signed);
@@ -91,6 +97,8 @@ export const readView = (signed: Signed): SignedView => ({
       history: replicaId(fields.history, 'history'),
       primary: readDevice(fields.primary, 'primary'),
       deputy: fields.deputy === undefined ? undefined : readDevice(fields.deputy, 'deputy'),
+      outgoing: fields.outgoing === undefined
+        ? undefined : list(fields.outgoing, 'outgoing', OUTGOING_MAX, (one) => readDevice(one, '')),
     };
   }),
 });
