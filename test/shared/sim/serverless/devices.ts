@@ -4,6 +4,7 @@
  */
 import type { OxbowError } from '@oxbow/sdk/internal';
 import { DeviceGroupHost } from '../../../../packages/sdk/src/features/group/device-group-host.js';
+import { deputiesOf } from '../../../../packages/sdk/src/features/group/machine/deputies.js';
 import { GroupTransport } from '../../../../packages/sdk/src/features/group/group-transport.js';
 import { withRoster } from '../../../../packages/sdk/src/features/group/roster.js';
 import { PeerMachine } from '../../../../packages/sdk/src/features/peers/machine/peer-machine.js';
@@ -169,16 +170,14 @@ export class Devices {
   /**
    * False if the group might lose its key with this device's store, after which nobody could commit
    * again. Only the devices that a newest view names count, because the others delete the key when
-   * they hear of that view. A device that has the key only in memory does not count either, nor
-   * does one that may first hear of an earlier view which has replaced it.
+   * they hear of that view. A device that has the key only in memory does not count either.
    */
   mayLoseStore(device: string): boolean {
     if (this.#isSound) return false;
+    const keepsKey = (other: string): boolean =>
+      other !== device && this.#withKey.has(other) && this.#stores.get(other)?.isWhole !== false;
     return this.views.newest.every((view) => {
-      const keepsKey = (other: string): boolean => other !== device && this.#withKey.has(other)
-        && this.#stores.get(other)?.isWhole !== false && !this.views.mayBeReplacedBefore(other, view);
-      const { primary, deputy } = view;
-      const named = [primary.user, ...(deputy === undefined ? [] : [deputy.user])];
+      const named = [view.primary, ...deputiesOf(view)].map(({ user }) => user);
       return !named.includes(device) || !this.#withKey.has(device) || named.some(keepsKey);
     });
   }

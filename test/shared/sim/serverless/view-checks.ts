@@ -35,14 +35,6 @@ export class ViewChecks {
     return views.filter(({ id }) => !views.some(({ ancestors }) => ancestors.includes(id)));
   }
 
-  /** True if the device may still hear of a view before this one in which it has no role. */
-  mayBeReplacedBefore(device: string, { ancestors }: View): boolean {
-    const last = this.#followed.get(device)?.at(-1);
-    const unheard = ancestors.filter((id) => id !== last?.id && last?.ancestors.includes(id) !== true);
-    return unheard.flatMap((id) => this.all.get(id)?.view ?? [])
-      .some(({ primary, deputy }) => primary.user !== device && deputy?.user !== device);
-  }
-
   /** The device has lost its last writes, or its whole store. */
   forgot(device: string): void {
     this.#followed.delete(device);
