@@ -1,0 +1,45 @@
+/** What a server refuses or closes by itself, so that no operator has to remember it. */
+import fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { silentLogger } from '../drivers/process/log.js';
+import { app } from '../drivers/testing/test-app.js';
+import { createServer } from './create-server.js';
+import type { OxbowServer, ServerOptions } from './server-options.js';
+
+const SECRET = 'a secret of more than thirty-two bytes, for tests';
+
+function newFolder(): string {
+  const folder = fs.mkdtempSync(join(tmpdir(), 'oxbow-safe-start-'));
+  onTestFinished(() => fs.rmSync(folder, { recursive: true }));
+  return folder;
+}
+
+/** The server doesn't listen yet. */
+function created(options: Partial<ServerOptions>): OxbowServer {
+  const server = createServer({
+    app, data: newFolder(), port: 0, auth: { secret: SECRET }, logger: silentLogger, ...options,
+  });
+  onTestFinished(() => server.close());
+  return server;
+}
+
+describe('development tokens', () => {
+  const auth = { devAuth: true } as const;
+  const refusal = expect.objectContaining({ code: 'config-invalid', message: expect.stringContaining('--dev-auth') });
+
+  test.each([{ host: '0.0.0.0' }, { host: '::' }, { behindProxy: true }])('are refused in production with %j', (place) => {
+    expect(() => created({ auth, dev: false, ...place })).toThrow(refusal);
+    expect(() => created({ auth, dev: true, ...place })).not.toThrow();
+
+    vi.stubEnv('NODE_ENV', 'production');
+    onTestFinished(() => void vi.unstubAllEnvs());
+    expect(() => created({ auth, ...place })).toThrow(refusal);
+    expect(() => created(place)).not.toThrow();
+  });
+
+  test('are accepted by a production server that only this machine can reach', () => {
+    expect(() => created({ auth, dev: false })).not.toThrow();
+  });
+});
