@@ -52,8 +52,8 @@ export interface HttpOptions {
   readonly headersMs?: number;
   readiness(): Readiness;
   metrics(): Promise<{ readonly type: string; readonly text: string }>;
-  /** The tokens that open `/metrics`. Undefined: it needs none. */
-  readonly metricsTokens?: (() => readonly string[]) | undefined;
+  /** The tokens that open `/metrics` for this request. Undefined: it needs none. */
+  readonly metricsTokens?: (request: IncomingMessage) => readonly string[] | undefined;
   upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void;
   /**
    * Called when a connection could not be accepted, for instance because there are no file
@@ -236,13 +236,15 @@ function answer(request: IncomingMessage, response: ServerResponse, options: Htt
       reply(response, readiness.ready ? 200 : 503, 'application/json', text);
       return;
     }
-    case '/metrics':
-      if (options.metricsTokens && !admit(request, response, options.metricsTokens())) return;
+    case '/metrics': {
+      const tokens = options.metricsTokens?.(request);
+      if (tokens !== undefined && !admit(request, response, tokens)) return;
       options.metrics().then(
         ({ type, text }) => reply(response, 200, type, text),
         () => reply(response, 500, 'text/plain', 'metrics-failed\n'),
       );
       return;
+    }
     case SYNC_PATH:
       reply(response, 426, 'text/plain', 'upgrade-required: this is a WebSocket address\n');
       return;

@@ -19,6 +19,8 @@ import { RefusalLog } from '../drivers/node-links/refusal-log.js';
 import type { Logger } from '../drivers/process/log.js';
 import { socketBounds, type SocketBounds } from '../drivers/process/open-files.js';
 
+const PROXY_HEADERS = ['forwarded', 'x-forwarded-for', 'x-real-ip'];
+
 export interface PortOptions extends
   Pick<HttpOptions, 'host' | 'port' | 'shared' | 'readiness' | 'metrics' | 'calls'> {
   /** `near`: only pages from this machine. Undefined: any page. */
@@ -105,7 +107,10 @@ export async function openPort(options: PortOptions): Promise<OpenPort> {
   const http = await listenHttp({
     ...options, ...routes, failedToAccept,
     connectionsMax: bounds.connectionsMax,
-    metricsTokens: options.privateMetrics ? () => options.admin.tokens() : undefined,
+    // A proxy that forwards every path would otherwise publish the metrics.
+    metricsTokens: ({ headers }) =>
+      (options.privateMetrics || PROXY_HEADERS.some((name) => name in headers)
+        ? options.admin.tokens() : undefined),
     admin: (request, response) => {
       const address = clientAddress(request, behindProxy);
       response.on('finish', () => {

@@ -43,3 +43,15 @@ describe('development tokens', () => {
     expect(() => created({ auth, dev: false })).not.toThrow();
   });
 });
+
+test.each(['forwarded', 'x-forwarded-for', 'x-real-ip'])('/metrics needs the admin token if a proxy has added %s', async (name) => {
+  const adminToken = 'a'.repeat(32);
+  const server = created({ adminToken });
+  await server.listen();
+  const statusWith = async (headers: Record<string, string>): Promise<number> =>
+    (await fetch(`http://127.0.0.1:${server.address?.port}/metrics`, { headers })).status;
+
+  expect(await statusWith({})).toBe(200);
+  expect(await statusWith({ [name]: '127.0.0.1' })).toBe(401);
+  expect(await statusWith({ [name]: '127.0.0.1', authorization: `Bearer ${adminToken}` })).toBe(200);
+});

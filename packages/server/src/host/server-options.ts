@@ -121,7 +121,10 @@ export interface ServerOptions {
    * refused.
    */
   readonly adminToken?: string;
-  /** Makes `/metrics` require the admin token too, for a port that is public. Default: false. */
+  /**
+   * Makes `/metrics` always require the admin token, for a port that is public. By default, only
+   * requests that a proxy has forwarded need it.
+   */
   readonly privateMetrics?: boolean;
   /**
    * A file in which the server records connections, refusals, changed rights, commits and
