@@ -55,3 +55,15 @@ test.each(['forwarded', 'x-forwarded-for', 'x-real-ip'])('/metrics needs the adm
   expect(await statusWith({ [name]: '127.0.0.1' })).toBe(401);
   expect(await statusWith({ [name]: '127.0.0.1', authorization: `Bearer ${adminToken}` })).toBe(200);
 });
+
+test('a data directory on a network file system is refused before anything is stored in it', async () => {
+  const data = newFolder();
+  // Mounting NFS would need root and a server.
+  const onNfs = Object.assign(fs.statfsSync(data), { type: 0x6969 });
+  const statfs = vi.spyOn(fs, 'statfsSync').mockReturnValue(onNfs);
+  onTestFinished(() => statfs.mockRestore());
+
+  await expect(created({ data }).listen())
+    .rejects.toMatchObject({ code: 'data-unavailable', message: expect.stringContaining('NFS') });
+  expect(fs.readdirSync(data).filter((name) => name !== 'lock')).toEqual([]);
+});

@@ -13,6 +13,7 @@ import { mustBelongTo } from '../../drivers/disk/app-note.js';
 import { ceilingFile } from '../../drivers/disk/ceiling-file.js';
 import { closeToOthers } from '../../drivers/disk/data-access.js';
 import { lockData } from '../../drivers/disk/data-lock.js';
+import { mustBeOnLocalDisk } from '../../drivers/disk/local-disk.js';
 import { memberNotes } from '../../drivers/disk/member-note.js';
 import { purgeNote } from '../../drivers/disk/purge-note.js';
 import { openSegmentDirectory } from '../../drivers/disk/segment-file.js';
@@ -58,6 +59,7 @@ export async function prepareEmbedded(
   const lock = await lockData(data);
   let cluster: ResolvedCluster;
   try {
+    mustBeOnLocalDisk(data);
     mustNotBeHalfAccepted(data);
     if (options.cluster === undefined && existsSync(partitionsIn(data))) throw inPartitions(data);
     closeToOthers(data, context.logger);
