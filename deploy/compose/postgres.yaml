@@ -2,7 +2,8 @@
 name: oxbow-postgres
 
 x-engine: &engine
-  OXBOW_ENGINE: postgres://oxbow@database:5432/oxbow
+  # The database is on this machine, in the private network of these services.
+  OXBOW_ENGINE: postgres://oxbow@database:5432/oxbow?sslmode=disable
   OXBOW_ENGINE_PASSWORD_FILE: /run/secrets/database-password
   # To keep files in S3. Also add the last two files to `secrets`, of both nodes and at the end.
   # OXBOW_FILES: s3://bucket/prefix

@@ -96,7 +96,8 @@ export class Site {
   #run(host: number, { names: [name = ''], env, mounts, command }: ContainerSpec): Running {
     const { root, config, mounts: system } = this.#image;
     const [user = '', group = ''] = config.User.split(':');
-    const variables = [...config.Env, ...Object.entries(env).map((entry) => entry.join('='))]
+    // The database of `startDatabase` has no certificate.
+    const variables = [...config.Env, 'PGSSLMODE=disable', ...Object.entries(env).map((entry) => entry.join('='))]
       .map((variable) => variable.replace(':5432/', `:${this.#databasePort}/`));
     const all: Mount[] = [
       ...Object.entries(system).map(([to, from]) => ({ from, to })),

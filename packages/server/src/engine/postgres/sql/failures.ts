@@ -22,7 +22,8 @@ const CURES = {
   'database-schema-missing': 'Check the database and ?schema= in the URL. If the schema was ' +
     'dropped, restore a backup. `oxbow serve` creates an empty one.',
   'database-tls': 'Check sslmode in the URL. Name the file of the authority that signed the ' +
-    "server's certificate with sslrootcert=PATH, and use a host name that the certificate has.",
+    "server's certificate with sslrootcert=PATH, and use a host name that the certificate has. " +
+    'Only in a network that you trust, write sslmode=prefer, which checks nothing.',
   'database-failed': "Look at the database's log, and run `oxbow engine check`.",
 } as const;
 

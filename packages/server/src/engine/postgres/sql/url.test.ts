@@ -15,7 +15,7 @@ test.each([
 ])('the URL %j is read as people paste it', (text) => {
   const url = read(text);
   expect([url.description, url.password(), url.schema, url.sslMode])
-    .toEqual(['postgres://ann@db:5432/app', 'pw', 'oxbow', 'prefer']);
+    .toEqual(['postgres://ann@db:5432/app', 'pw', 'oxbow', 'verify-full']);
 });
 
 test.each(['p@ss', 'a/b', 'a#b', 'a?b=c', '100%', '%zz', 'a:b', 'a b', 'a+b&c', '[ü]', '12/3@4'])(
@@ -103,4 +103,12 @@ test('`ssl` may name a mode, as other drivers write it', () => {
   const modeOf = (ssl: string) => readDatabaseUrl(`postgres://u@h/d?ssl=${ssl}`, {}).sslMode;
   expect(['require', 'verify-full', 'TRUE', 'false'].map(modeOf)).toEqual(['require', 'verify-full', 'verify-full', 'prefer']);
   expect(() => modeOf('required')).toThrow('its sslmode is unknown');
+});
+
+test.each([
+  ['db.internal/d', 'verify-full'], ['10.0.0.5/d', 'verify-full'], ['localhost,db.internal/d', 'verify-full'],
+  ['localhost/d', 'prefer'], ['127.0.0.1/d', 'prefer'], ['[::1]/d', 'prefer'], ['/d?host=/run/pg', 'prefer'],
+  ['db.internal/d?sslmode=prefer', 'prefer'],
+])('a database at %s gets the sslmode %s, because only another machine must prove itself', (place, mode) => {
+  expect(readDatabaseUrl(`postgres://u@${place}`, {}).sslMode).toBe(mode);
 });

@@ -4,6 +4,7 @@
  * wrong URL may be a piece of its password, so no error quotes the URL.
  */
 import { OxbowError } from '@oxbow/sdk/internal';
+import { isLoopback } from '../../../drivers/node-links/own-address.js';
 
 const SSL_MODES = ['disable', 'allow', 'prefer', 'require', 'verify-ca', 'verify-full'] as const;
 export type SslMode = typeof SSL_MODES[number];
@@ -93,7 +94,7 @@ export function readDatabaseUrl(
     description: `postgres://${encodeURIComponent(user)}@${places.join(',')}/` +
       encodeURIComponent(database) +
       (schema === DEFAULT_SCHEMA ? '' : `?schema=${encodeURIComponent(schema)}`),
-    hosts, user, password: () => password, database, schema, ...readTls(given, env),
+    hosts, user, password: () => password, database, schema, ...readTls(given, env, hosts),
     applicationName: given.get('application_name') || 'oxbow', options: given.get('options'),
   };
 }
@@ -153,14 +154,16 @@ function readHosts(address: string, given: ReadonlyMap<string, string>): Databas
 }
 
 function readTls(
-  given: ReadonlyMap<string, string>, env: Environment,
+  given: ReadonlyMap<string, string>, env: Environment, hosts: readonly DatabaseHost[],
 ): Pick<DatabaseUrl, 'sslMode' | 'tlsFiles' | 'channelBinding'> {
   const root = given.get('sslrootcert') || env['PGSSLROOTCERT'] || undefined;
   const ca = root === 'system' ? undefined : root;
   // Other drivers write a switch or a mode as `ssl`.
   const ssl = given.get('ssl')?.toLowerCase() ?? '';
   const isSwitch = /^(?:true|1|false|0|)$/.test(ssl);
-  const wantsTls = root !== undefined || /^(?:true|1)$/.test(ssl);
+  // Unlike libpq, whose `prefer` lets anybody on the network read the data and the password.
+  const isRemote = hosts.some(({ host }) => !host.startsWith('/') && !isLoopback(host));
+  const wantsTls = root !== undefined || (ssl === '' ? isRemote : /^(?:true|1)$/.test(ssl));
   const mode = given.get('sslmode') ?? (isSwitch ? undefined : ssl) ??
     (env['PGSSLMODE'] || (wantsTls ? 'verify-full' : 'prefer'));
   const sslMode = SSL_MODES.find((known) => known === mode);
