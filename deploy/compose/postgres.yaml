@@ -36,6 +36,7 @@ services:
     environment:
       POSTGRES_USER: oxbow
       POSTGRES_DB: oxbow
+      POSTGRES_INITDB_ARGS: --data-checksums
       POSTGRES_PASSWORD_FILE: /run/secrets/database-password
     secrets: [database-password]
     volumes: ["database:/var/lib/postgresql/data"]

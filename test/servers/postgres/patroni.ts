@@ -101,7 +101,7 @@ export class Patroni {
       // By default Patroni would use the watchdog device, which can restart the machine.
       watchdog: { mode: 'off' },
       bootstrap: {
-        initdb: [{ encoding: 'UTF8' }, 'no-sync'],
+        initdb: [{ encoding: 'UTF8' }, 'no-sync', 'data-checksums'],
         dcs: {
           // The shortest times that newer versions accept.
           ttl: 20, loop_wait: 1, retry_timeout: 9,

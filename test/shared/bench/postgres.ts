@@ -56,7 +56,7 @@ export class Postgres {
     const [port = 0] = await freePorts(1);
     const server = new Postgres(bin, folder, port, standbyOf !== undefined);
     try {
-      if (standbyOf === undefined) server.#run('initdb', ['-D', server.#data, '-A', 'trust', '-U', 'postgres', '--no-sync']);
+      if (standbyOf === undefined) server.#run('initdb', ['-D', server.#data, '-A', 'trust', '-U', 'postgres', '--no-sync', '--data-checksums']);
       else server.#run('pg_basebackup', ['-D', server.#data, ...standbyOf.#address, '-R', '-c', 'fast', '--no-sync']);
       const options = [
         `port=${port}`, 'listen_addresses=127.0.0.1', "unix_socket_directories=''",

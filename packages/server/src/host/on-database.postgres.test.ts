@@ -68,12 +68,6 @@ async function client(server: OxbowServer, replica: string): Promise<RawClient> 
   return connected;
 }
 
-/** Tests run PostgreSQL without `fsync`, and only version 18 and later has checksums by default. */
-async function warningsOfSettings(): Promise<string[]> {
-  const [setting] = await postgres.admin('show data_checksums');
-  return ['warning database-fsync-off', ...(setting?.['data_checksums'] === 'on' ? [] : ['warning database-checksums-off'])];
-}
-
 test('a second server with the same options joins, takes half, and serves the spaces of both', async () => {
   const [first, second] = [await started(), await started()];
   for (const server of [first, second]) {
@@ -91,7 +85,7 @@ test('a second server with the same options joins, takes half, and serves the sp
     database: { schema: `test ${schemas}`, isSynchronous: false, lineage: { timeline: '00000001' } },
   });
   expect(status.nodes[0]?.peerAddress).toMatch(/^127\.0\.0\.1:\d+$/);
-  expect(await findingsOf(first)).toEqual(['ok tolerance', 'ok failover', ...await warningsOfSettings()]);
+  expect(await findingsOf(first)).toEqual(['ok tolerance', 'ok failover', 'warning database-fsync-off']);
 
   const drain = await ask(first, `/cluster/drain?name=${status.node}`, 'POST');
   expect([drain.status, await drain.json()]).toMatchObject([409, { code: 'command-needless' }]);
@@ -104,7 +98,7 @@ test('the doctor names a node that cannot be reached, and a promise that the dat
   await started({ secret: TOKEN });
   await expect.poll(() => findingsOf(first), WAIT).toEqual([
     'ok tolerance', expect.stringMatching(/^error peer-un(listed|proven)$/),
-    'warning database-not-synchronous', ...await warningsOfSettings(),
+    'warning database-not-synchronous', 'warning database-fsync-off',
   ]);
 });
 

@@ -1,5 +1,5 @@
-/** Reads the settings of the database that `oxbow cluster doctor` judges. */
-import { invariant } from '@oxbow/sdk/internal';
+/** Reads the settings of the database that a node's start and `oxbow cluster doctor` judge. */
+import { invariant, OxbowError } from '@oxbow/sdk/internal';
 import type { DatabaseActivity, DatabaseCheckup, DatabaseSession } from '../../prepared-engine.js';
 import { Connection } from './connection.js';
 import { failureOf } from './failures.js';
@@ -9,12 +9,14 @@ import type { DatabaseUrl } from './url.js';
 /** The command must answer while the database does not. */
 const SILENCE_MS = 2_000;
 
+const HAS_CHECKSUMS = `current_setting('data_checksums', true) is distinct from 'off' as "hasChecksums"`;
+
 /** Only the sessions of clients have a database. */
 const SETTINGS = `select
   coalesce(current_setting('synchronous_standby_names', true), '') as "standbyNames",
   current_setting('synchronous_commit') as "synchronousCommit",
   current_setting('fsync', true) is distinct from 'off' as "hasFsync",
-  current_setting('data_checksums', true) is distinct from 'off' as "hasChecksums",
+  ${HAS_CHECKSUMS},
   (select count(*) from pg_catalog.pg_stat_activity where datname is not null) as connections,
   current_setting('max_connections')::int as "connectionsMax",
   (extract(epoch from clock_timestamp()) * 1000)::bigint as "clockMs"`;
@@ -55,6 +57,18 @@ export async function checkUp(
   } finally {
     await connection?.close();
   }
+}
+
+/** Oxbow stores no checksums of its own in a database. Errors: `database-unsuitable`. */
+export async function mustHaveChecksums(connection: Connection): Promise<void> {
+  const [found] = await connection.query<Pick<Found, 'hasChecksums'>>(`select ${HAS_CHECKSUMS}`);
+  if (found?.hasChecksums === true) return;
+  throw new OxbowError(
+    'database-unsuitable',
+    `Cannot use the database ${connection.url.description}: data_checksums is off, so a faulty disk ` +
+      'could change rows unnoticed. Stop the database and run `pg_checksums --enable`. If your ' +
+      'provider does not allow that, add the parameter data_checksums=off to the URL.',
+  );
 }
 
 async function activityIn(connection: Connection): Promise<DatabaseActivity> {

@@ -12,6 +12,7 @@ import type {
   Answer, Batch, CommitRecord, Database, Done, ErasureRecord, Fencing, Kept, Lineage, Look, Member,
   Meta, RowPage, RowRecord, Settings, Tenure, TermId, TrimBounds, Written,
 } from '../database.js';
+import { mustHaveChecksums } from './checkup.js';
 import { Connection, SILENCE_MS, standby, type ConnectOptions } from './connection.js';
 import { databaseError, failureOf, sqlStateOf } from './failures.js';
 import { Lane } from './lane.js';
@@ -87,6 +88,7 @@ export class SqlDatabase implements Database {
     url: DatabaseUrl, options: Pick<ConnectOptions, 'silenceMs' | 'signal'> = {},
   ): Promise<SqlDatabase> {
     return Connection.using(url, async (connection) => {
+      if (url.needsChecksums) await mustHaveChecksums(connection);
       await ensureSchema(connection, url.schema);
       return new SqlDatabase(url, await probe(connection), options.silenceMs);
     }, options);

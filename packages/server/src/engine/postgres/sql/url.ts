@@ -34,6 +34,8 @@ export interface DatabaseUrl {
   readonly applicationName: string;
   /** Options for the server process, such as `-c work_mem=8MB`. */
   readonly options: string | undefined;
+  /** False if the operator has accepted a database without `data_checksums`. */
+  readonly needsChecksums: boolean;
 }
 
 /** A URL with values that replace its own. */
@@ -54,7 +56,7 @@ const DEFAULT_PORT = '5432';
 const NAME_BYTES_MAX = 63;
 const USED = [
   'schema', 'sslmode', 'sslrootcert', 'sslcert', 'sslkey', 'ssl', 'channel_binding', 'host', 'port',
-  'user', 'password', 'dbname', 'application_name', 'options',
+  'user', 'password', 'dbname', 'application_name', 'options', 'data_checksums',
 ];
 /** Providers put these into their URLs. Oxbow has its own timeouts, and detects the rest. */
 const IGNORED = [
@@ -96,6 +98,7 @@ export function readDatabaseUrl(
       (schema === DEFAULT_SCHEMA ? '' : `?schema=${encodeURIComponent(schema)}`),
     hosts, user, password: () => password, database, schema, ...readTls(given, env, hosts),
     applicationName: given.get('application_name') || 'oxbow', options: given.get('options'),
+    needsChecksums: given.get('data_checksums') !== 'off',
   };
 }
 

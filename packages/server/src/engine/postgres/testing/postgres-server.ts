@@ -27,6 +27,8 @@ export interface PostgresOptions {
    * `test.skipIf(isLeftOut('postgres-18'))`.
    */
   readonly version?: 18 | undefined;
+  /** Default: true. False needs a version before 18. */
+  readonly hasChecksums?: boolean;
 }
 
 export type SqlRow = Record<string, unknown>;
@@ -234,10 +236,11 @@ server_login_retry = 1
   /** Copies of the template have the same system identifier, unlike the results of `initdb`. */
   async #initialize(): Promise<void> {
     const version = await this.#folder.run('postgres', ['--version']);
-    const template = join(TEMPLATES, version.trim().replace(/[^\w.]+/gu, '-'));
+    const flags = this.#options.hasChecksums === false ? [] : ['--data-checksums'];
+    const template = join(TEMPLATES, [version.trim(), ...flags].join().replace(/[^\w.]+/gu, '-'));
     if (!existsSync(template)) {
       const made = join(this.#folder.path, 'template');
-      await this.#folder.run('initdb', [made, '-U', 'postgres', '-E', 'UTF8', '--no-sync']);
+      await this.#folder.run('initdb', [made, '-U', 'postgres', '-E', 'UTF8', '--no-sync', ...flags]);
       mkdirSync(TEMPLATES, { recursive: true });
       const draft = mkdtempSync(`${template}-`);
       await run('cp', ['-R', `${made}/.`, draft]);
