@@ -253,6 +253,7 @@ describe('runReport', () => {
     const boss = await device();
     const codeOf = (running: Promise<unknown>) => running.catch(({ code }: { code: string }) => code);
     const spaces = 'sum/*';
+    const space = await boss.open('sum/a');
     expect(await Promise.all([
       // @ts-expect-error: no such report.
       runReport(boss, 'toString', { spaces }),
@@ -263,7 +264,7 @@ describe('runReport', () => {
       // @ts-expect-error: the spaces are missing.
       runReport(boss, 'hours', {}),
       // @ts-expect-error: this is a space.
-      runReport(await boss.open('sum/a'), 'hours', { spaces }),
+      runReport(space, 'hours', { spaces }),
       runReport(boss, 'hours', { spaces, at: NaN }),
       liveReport(boss, 'hours', { spaces, everyMs: -1 }).next(),
     ].map(codeOf))).toEqual([
