@@ -145,7 +145,8 @@ function definitionOf(table: PlacedTable, id: string, space: string) {
       [column.field, column.name === single ? keySchemaOf(column) : schemaOf(column)] as const),
   ];
   const options: ReadTable = {
-    table: table.sql, key: single ?? table.key, space, parents: table.chains[0] ?? [],
+    table: table.sql, key: single ?? table.key, space,
+    parents: (table.chains[0] ?? []).map(({ isNullable: _, ...parent }) => parent),
     columns: fields.map(({ sql, name, field }) => (field === name ? sql : `${sql} as "${field}"`)).join(', '),
   };
   const definition = `  ${id}: table({
