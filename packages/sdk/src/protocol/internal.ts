@@ -33,6 +33,7 @@ export {
 export { decodeStoredRows } from './wire/stored-rows.js';
 export { Backoff, backoffMs } from './data/backoff.js';
 export { copyCommit } from './data/copy-commit.js';
+export { withoutArgsHash } from './data/withheld.js';
 export { exactJson } from './data/exact-json.js';
 export { mustKnowOptions, type OptionNames } from './data/known-options.js';
 export { sha256 } from './data/sha256.js';

@@ -5,10 +5,11 @@
  * others.
  */
 import {
-  byReplica, cutPages, formRowOf, isDroppedHistory, isForeign, isOfKey, isTabOf, limits,
-  OUTCOME_TABLE, realHistory, TRANSACTED_TABLE, type BaseSnapshot, type CommitEntry, type Holder,
-  type LedgerLine, type Mark, type PageRow, type Reception, type RecoveryInfo, type ReplicaId,
-  type Row, type SnapshotPage, type Summary, type TentativeRun, type Told, type Update,
+  bareEntry, byReplica, cutPages, formRowOf, hasPrivateDetails, isDroppedHistory, isForeign, isOfKey,
+  isTabOf, limits, OUTCOME_TABLE, publicEntry, realHistory, TRANSACTED_TABLE, type BaseSnapshot,
+  type CommitEntry, type Holder, type LedgerLine, type Mark, type PageRow, type Reception,
+  type RecoveryInfo, type ReplicaId, type Row, type SnapshotPage, type Summary, type TentativeRun,
+  type Told, type Update,
 } from '@oxbow/sdk/internal';
 import type { SpaceActor } from '../space/actor.js';
 import type { Reader } from '../space/begun-snapshots.js';
@@ -16,7 +17,7 @@ import type { Author } from '../space/ledger/author.js';
 import { ANY_USER } from '../space/store/erasure.js';
 import { tabIdsOf, type StateSnapshot } from '../space/given-snapshot.js';
 import { sinceOnThisServer } from '../space/ledger/outcomes.js';
-import { entryFor, outcomeRowFor, publicEntry, type Addressee } from '../space/ledger/private-details.js';
+import { entryFor, outcomeRowFor, type Addressee } from '../space/ledger/addressee.js';
 import type { SharedPages } from '../space/shared-pages.js';
 import { withoutWorkIds } from '../space/ledger/work-ids.js';
 import type { AwaitedSpaces } from './awaited-spaces.js';
@@ -44,7 +45,7 @@ const NONE: readonly never[] = [];
  * not understand the answer and would ask for ever.
  */
 const EXTRA_BASES_MAX = 16;
-/** Enough commits to fill one message, even for their author, who gets them without arguments. */
+/** Enough commits to fill one message, although most clients get them without arguments. */
 const DECODED_CHARS_MAX = 2 * limits.messageCharsTarget;
 
 export interface FeedClient {
@@ -108,7 +109,11 @@ export class SpaceFeed implements Holder {
     this.#client = client;
     const { user, replica: own } = client.author();
     this.#reader = { user, replica: own };
-    this.#addressee = { user, owns: (replica) => actor.admission.hasWritten(replica, user) };
+    const isHere = (replica: ReplicaId): boolean =>
+      isTabOf(own, replica) || this.#held.includes(replica);
+    const owns = (replica: ReplicaId): boolean =>
+      actor.admission.hasWritten(replica, user) && (user !== null || isHere(replica));
+    this.#addressee = { user, owns };
   }
 
   /** The row that says how the present rows were migrated. Undefined if they never were. */
@@ -248,8 +253,10 @@ export class SpaceFeed implements Holder {
     return this.#client.right();
   }
 
-  get givesWhole(): boolean {
-    return this.#client.isCertified();
+  /** A certified client passes the commit on, so it gets the form that is signed if that will do. */
+  shortened(entry: CommitEntry): CommitEntry {
+    if (!this.#client.isCertified()) return bareEntry(entry);
+    return hasPrivateDetails(entry) ? entry : publicEntry(entry);
   }
 
   get givesRowsFirst(): boolean {
@@ -290,12 +297,8 @@ export class SpaceFeed implements Holder {
     return entries;
   }
 
-  /** A certified client must get the same commit that the server signs, or more. */
-  #told(whole: CommitEntry): CommitEntry {
-    const { app } = this.#node.config;
-    const entry = this.#isOfGroup ? whole : withoutWorkIds(whole);
-    if (this.#client.isCertified() && publicEntry(entry, app) === entry) return entry;
-    return entryFor(entry, this.#addressee);
+  #told(entry: CommitEntry): CommitEntry {
+    return entryFor(this.#isOfGroup ? entry : withoutWorkIds(entry), this.#addressee);
   }
 
   get #isOfGroup(): boolean {

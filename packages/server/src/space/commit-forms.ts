@@ -1,7 +1,7 @@
 /** What a commit may contain, and how large it may be. */
 import {
   copyCommit, encodeEffects, encodeEntry, invariant, limits as protocolLimits, MadeEntry, TRANSACT,
-  type AppDefinition, type CommitEntry, type Parts, type Update,
+  withoutArgsHash, type AppDefinition, type CommitEntry, type Parts, type Update,
 } from '@oxbow/sdk/internal';
 import { BATCH_HEAD_CHARS } from '../log/limits.js';
 import { withKeyTime } from './ledger/call-keys.js';
@@ -82,10 +82,9 @@ export function charsWrittenIn(elsewhere: PartsElsewhere): number {
 }
 
 /**
- * The update as its commit has it. If it uses other spaces, its arguments may contain their rows.
- * Users who can read this space may have no right to see these, and deleting such a space could not
- * erase them here. An unknown mutation may be of this kind, and `transact` is. An author without
- * the right to write gets no arguments into the space either.
+ * The update as the log has it. If it uses other spaces, its arguments may contain their rows, and
+ * deleting such a space could not erase them here. An unknown mutation may be of this kind, and
+ * `transact` is. An author without the right to write gets no arguments into the space either.
  */
 export function toldOf(
   update: Update, app: AppDefinition, { isUnentitled }: Decision<unknown>,
@@ -99,14 +98,7 @@ export function toldOf(
   const hasArgs = mutation !== undefined && mutation.spaces === undefined && isUnentitled !== true;
   if (hasArgs && isPlain) return update;
   const told = { ...update, context: { csn, vector } };
-  return hasArgs ? told : { ...withoutArgsHash(told), args: null };
-}
-
-/** A reader could find out withheld arguments by comparing their hash with those of guesses. */
-function withoutArgsHash(update: Update): Update {
-  const { needs } = update;
-  if (needs?.retries?.argsHash === undefined) return update;
-  return { ...update, needs: { ...needs, retries: { ...needs.retries, argsHash: 0 } } };
+  return hasArgs ? told : { ...told, needs: withoutArgsHash(update.needs), args: null };
 }
 
 export const withoutArgs = (entry: CommitEntry, update: Update): CommitEntry => {

@@ -218,9 +218,17 @@ const bugsWithDeletions: readonly ListedBug[] = [
     name: 'detail-sent-to-all',
     what: 'all readers of a space get the detail of a rejection',
     breaks: 'only its author gets the detail of a rejection',
-    file: `${server}/space/ledger/private-details.ts`,
-    find: 'return entry.user === to.user ? entry : withoutDetails(entry);',
-    put: 'return entry;',
+    file: `${sdk}/model/rows/public-entry.ts`,
+    find: 'outcome: publicOutcome(entry.outcome),',
+    put: '',
+  },
+  {
+    name: 'arguments-sent-to-all',
+    what: 'all readers of a space get the arguments of an update',
+    breaks: "no device holds another user's arguments from a commit",
+    file: `${sdk}/protocol/wire/made-entry.ts`,
+    find: 'this.#withBody(withheld(this.body))',
+    put: 'this',
   },
 ];
 

@@ -6,8 +6,8 @@
  * recorded them. The checks compare what clients and servers show with it.
  */
 import {
-  FILE_TABLE, FORM_TABLE, formIn, keyValue, MIGRATION_TABLE, neededBy, OUTCOME_TABLE, TRANSACT,
-  updateKey, type AppDefinition, type CommitEntry, type Effect, type ReplicaId, type Update,
+  ALREADY_DONE, FILE_TABLE, FORM_TABLE, formIn, keyValue, MIGRATION_TABLE, neededBy, OUTCOME_TABLE, TRANSACT,
+  updateKey, type AppDefinition, type CommitEntry, type Effect, type Outcome, type ReplicaId, type Update,
   type UpdateId,
 } from '@oxbow/sdk/internal';
 import { isCorrection } from '../../../../packages/sdk/src/model/run/inserted-rows.js';
@@ -15,6 +15,7 @@ import type { Transacted } from '../../../../packages/sdk/src/api/features.js';
 import { PARTNER_TABLE } from '../../../../packages/sdk/src/model/rows/partner-row.js';
 import { TRANSACTED_TABLE } from '../../../../packages/sdk/src/model/run/transact.js';
 import { partsWaitMs } from '../../../../packages/sdk/src/features/multi-space/machine/commits-together.js';
+import { isWithheld } from '../../../../packages/sdk/src/protocol/data/withheld.js';
 import type { Receipt } from '../../../../packages/sdk/src/replica/log/receipt.js';
 import { erasureEntry, SPACE_DELETED, type Erasure } from '../../../../packages/server/src/space/store/erasure.js';
 import { IMPORT_TABLE } from '../../../../packages/server/src/space/import-mark.js';
@@ -484,10 +485,29 @@ export function checkLearned(truth: Truth, client: string, entry: CommitEntry): 
 export function checkDetail(truth: Truth, user: string, { csn, outcome }: CommitEntry): void {
   const known = truth.entries[csn - 1];
   if (known?.outcome.kind !== 'rejected') return;
-  const meant = known.user === user ? known.outcome : withoutDetail(known.outcome);
+  const meant = known.user === user ? known.outcome : forOthers(known.outcome);
   must(canonical(outcome) === canonical(meant), 'only its author gets the detail of a rejection', () =>
     `${user} has ${JSON.stringify(outcome)} for csn ${csn} of ${known.user}`);
 }
+
+/**
+ * Checks that a device keeps a commit of another user without its arguments and its detail, whoever
+ * has brought it. From a server, it must have got the arguments of its own user.
+ */
+export function checkArguments(user: string, entry: CommitEntry, isFromServer: boolean): void {
+  const { csn, body, outcome } = entry;
+  const found = (): string => `${user} has ${JSON.stringify([body, outcome])} for csn ${csn} of ${entry.user}`;
+  if (entry.user === user) {
+    must(!isFromServer || !isWithheld(body), "an author's devices get the arguments", found);
+    return;
+  }
+  const hasArgs = (body?.args ?? null) !== null || Boolean(body?.needs?.retries?.argsHash);
+  must(!hasArgs, "no device holds another user's arguments from a commit", found);
+  must(areEqual(outcome, forOthers(outcome)), 'only its author gets the detail of a rejection', found);
+}
+
+/** The detail of `ALREADY_DONE` is a part of its code. */
+const forOthers = (outcome: Outcome): Outcome => (areEqual(outcome, ALREADY_DONE) ? outcome : withoutDetail(outcome));
 
 const withoutDetail = <T extends object>(fields: T): T =>
   // reason: `detail` is optional wherever it occurs.
@@ -558,7 +578,7 @@ export function checkReceipt(truth: Truth, receipt: {
     return checkReceipt(truth, { id, name, args, at, outcome: was }, { app, hasPeers, isFromBundle });
   }
   // A deputy has not got the details of other users' rejections, so its history lacks them. Nor
-  // has the writer of a bundle, nor a peer if the detail is private (private-details.ts).
+  // has the writer of a bundle, nor a peer if the detail is private (public-entry.ts).
   const mayBeFromPeer = hasPeers && hasPrivateDetail(app, name);
   const isBare = (truth.hasBranches || isFromBundle || mayBeFromPeer) && !('detail' in receipt.outcome);
   if (entry !== undefined && isForDeleted(entry)) {

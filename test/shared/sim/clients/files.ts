@@ -9,6 +9,7 @@
 import { CarriedUpdate } from '../../../../packages/sdk/src/replica/carried-update.js';
 import { FileOrder } from '../../../../packages/sdk/src/features/export/file-order.js';
 import { mustFit, ownReceiptOf, takeSigned, takeUnsynced, unsyncedIn } from '../../../../packages/sdk/src/features/export/rescued-space.js';
+import { forAnyReader } from '../../../../packages/sdk/src/features/export/space-bundles.js';
 import { decodeUnsynced, encodeUnsynced, type UnsyncedSpace } from '../../../../packages/sdk/src/features/export/unsynced-file.js';
 import { updatesIn, writeBundle } from '../../../../packages/sdk/src/protocol/exchange/bundle.js';
 import type { Receipt } from '../../../../packages/sdk/src/replica/log/receipt.js';
@@ -236,7 +237,7 @@ export class Drawer {
     if (open.length === 0) return;
     const [space, replica] = this.#parts.random.pick(open);
     this.#tries(program, 'nothing, and writes a bundle', () => {
-      put(this.#bundles, { space, bytes: new TextEncoder().encode(writeBundle(space, replica)) });
+      put(this.#bundles, { space, bytes: new TextEncoder().encode(writeBundle(space, forAnyReader(replica))) });
     });
   }
 

@@ -7,8 +7,8 @@ import { importBundle } from '../../../../packages/sdk/src/features/export/space
 import type { SpaceReplica } from '../../../../packages/sdk/src/replica/space/space.js';
 import { whenCurrent, type ReadingMachine } from '../../../../packages/sdk/src/replica/links/reads.js';
 import {
-  checkDetail, checkEqualRows, checkJoined, checkLearned, checkNoDoubleBooking, migratedRows, rowsAfter, SessionChecker,
-  Violation, type RowsByTable, type Truth,
+  checkArguments, checkDetail, checkEqualRows, checkJoined, checkLearned, checkNoDoubleBooking, migratedRows, rowsAfter,
+  SessionChecker, Violation, type RowsByTable, type Truth,
 } from '../checks/checkers.js';
 import { deviceNamed, userNamed } from '../world/network.js';
 import { checkViews, committedRows } from '../checks/oracle.js';
@@ -124,8 +124,9 @@ export class OpenSpace {
     const { name: client, user, csnOf } = this.#viewer;
     checkLearned(this.truth, client, entry);
     const { swarm, world: { now } } = this.#setting;
-    // Peers and files pass on commits as their own users have got them.
+    // Peers and files pass on commits in the form that every reader may have.
     const isFromServer = swarm.mesh === undefined && swarm.programs.files.everyMs === 0;
+    checkArguments(userNamed(user), entry, isFromServer);
     if (isFromServer) checkDetail(this.truth, userNamed(user), entry);
     if (csnOf === undefined || entry.csn <= this.#openedCsn || !keepsFrames(swarm)) return;
     // A peer may have the commits of only one of the spaces.

@@ -3,11 +3,15 @@
  * it is loaded on demand.
  */
 import type { BundledSpace } from '../../api/features.js';
-import type { AppDefinition } from '../../model/index.js';
+import { OUTCOME_TABLE, type AppDefinition } from '../../model/index.js';
+import { publicEntry, publicOutcomeRow } from '../../model/rows/public-entry.js';
 import {
   readBundle, readBundleHeader, writeBundle, type BundleHeader,
 } from '../../protocol/exchange/bundle.js';
-import { calledAt, OxbowError, wholeMs, type Summary } from '../../protocol/index.js';
+import {
+  calledAt, cutPages, OxbowError, wholeMs, type BaseSnapshot, type SnapshotPage, type Summary,
+} from '../../protocol/index.js';
+import type { HolderSource } from '../../protocol/wire/holder.js';
 
 /** If the latest updates are not on disk after this time, the export fails. */
 const SAVED_WITHIN_MS = 30_000;
@@ -18,7 +22,30 @@ export async function exportBundle<A extends AppDefinition>(
   parts: BundledSpace<A>, base: Summary | undefined,
 ): Promise<Uint8Array<ArrayBuffer>> {
   await whenReleased(parts);
-  return new TextEncoder().encode(writeBundle(parts.id, parts.replica, base));
+  return new TextEncoder().encode(writeBundle(parts.id, forAnyReader(parts.replica), base));
+}
+
+/** Nobody knows who will read the file, so it has only what a server would send to another user. */
+export const forAnyReader = (replica: HolderSource): HolderSource => ({
+  summary: () => replica.summary(),
+  settledSeq: (of) => replica.settledSeq(of),
+  tentativeAfter: (cursor, max) => replica.tentativeAfter(cursor, max),
+  entriesAfter(csn, max) {
+    const entries = replica.entriesAfter(csn, max);
+    return entries === 'trimmed' ? entries : entries.map(publicEntry);
+  },
+  snapshot() {
+    const base = replica.snapshot();
+    return base && { ...base, pages: () => publicPages(base) };
+  },
+});
+
+function* publicPages(base: BaseSnapshot): Generator<SnapshotPage, void, undefined> {
+  for (const page of { [Symbol.iterator]: () => base.pages() }) {
+    const { table, rows } = page;
+    if (table !== OUTCOME_TABLE) yield page;
+    else yield* cutPages(table, rows.map(([key, row]) => [key, publicOutcomeRow(row)]));
+  }
 }
 
 /**

@@ -6,6 +6,7 @@
 import type { Execution } from '../../model/index.js';
 import { withRows } from '../../model/rows/with-rows.js';
 import { hasFields } from '../../model/values/stripped.js';
+import { isWithheld } from '../../protocol/data/withheld.js';
 import type { CommitEntry, Outcome, Value } from '../../protocol/index.js';
 import type { FinalOutcome } from '../../replica/outcomes/conflict.js';
 import type { InspectedState } from './inspected-state.js';
@@ -36,8 +37,8 @@ function runAgain(
   { kept, layers, runner }: InspectedState, { csn, id, lamport, user, body }: CommitEntry,
 ): Execution | undefined {
   const { app } = runner;
-  // The commit of an update over several spaces lacks its arguments.
-  if (body === undefined || app.definitions.get(body.name)?.spaces) return undefined;
+  // The commits of other users, and those of updates over several spaces, lack their arguments.
+  if (body === undefined || isWithheld(body) || app.definitions.get(body.name)?.spaces) return undefined;
   const since = kept.since(csn - 1);
   if (since[0]?.entry.csn !== csn || since.some(({ before }) => !before)) return undefined;
   // The oldest version of a row comes last, so that it wins.

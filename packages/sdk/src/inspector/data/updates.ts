@@ -4,6 +4,7 @@
  */
 import type { Context, Effect, UpdateId, Value } from '../../protocol/index.js';
 import { updateKey } from '../../protocol/index.js';
+import { isWithheld } from '../../protocol/data/withheld.js';
 import type { ConflictRecord, FinalOutcome, Obstacle } from '../../replica/outcomes/conflict.js';
 import type { RecentEntry } from '../../replica/log/recent-log.js';
 import type { LogEntry } from '../../replica/log/log.js';
@@ -102,10 +103,11 @@ function settledView(
   state: InspectedState, entry: RecentEntry['entry'], conflict: ConflictRecord | undefined,
 ): UpdateView {
   const { csn, at: committedAt, id, lamport, user, outcome, effects, body } = entry;
+  const call = isWithheld(body) ? undefined : body;
   return {
     id, lamport, csn, committedAt, user, outcome, effects,
     own: state.ids.isOurs(id.replica), stage: 'committed',
-    context: body?.context, name: body?.name, version: body?.version, args: body?.args,
+    context: body?.context, name: body?.name, version: call?.version, args: call?.args,
     at: body?.at ?? entry.madeAt, formerly: body?.formerly,
     opaque: false, reads: undefined,
     attempt: conflict?.attempt, obstacles: conflict?.obstacles,

@@ -327,7 +327,10 @@ export interface CommitEntry {
   readonly outcome: Outcome;
   /** The rows that the update wrote. */
   readonly effects: readonly Effect[];
-  /** The update itself, without its ID. It is left out if the receiver already has it. */
+  /**
+   * The update itself, without its ID. It is left out if the receiver already has it. Other users
+   * than its author get null for its `args`, and then 0 for its `version`.
+   */
   readonly body?: UpdateBody;
   /**
    * When the update was made (its `at`), if the body was left out. This distinguishes it from

@@ -128,8 +128,8 @@ export class CommitSender {
     const entries: CommitEntry[] = [];
     let chars = 0;
     for (const full of kept) {
-      const isHeld = holder.givesWhole !== true && (seqs.get(full.id.replica) ?? 0) >= full.id.seq;
-      const entry = isHeld ? bareEntry(full) : full;
+      const isHeld = (seqs.get(full.id.replica) ?? 0) >= full.id.seq;
+      const entry = isHeld ? holder.shortened?.(full) ?? bareEntry(full) : full;
       chars += encodeEntry(entry).length + 1;
       if (entries.length > 0 && chars > messageChars) break;
       entries.push(entry);

@@ -86,11 +86,8 @@ export interface HolderSource {
    * only through this holder. By default only a server decides the history.
    */
   readonly decidesHistory?: boolean;
-  /**
-   * True if commits must be sent with their whole updates, although the receiver has these already.
-   * The receiver passes the commits on, and their signatures cover the updates. Default: false.
-   */
-  readonly givesWhole?: boolean;
+  /** The form of a commit for a receiver that has its update already. Default: `bareEntry`. */
+  shortened?(entry: CommitEntry): CommitEntry;
   /** True if a receiver that has nothing should get the rows, although all commits are kept. */
   readonly givesRowsFirst?: boolean;
   summary(): Summary;

@@ -7,6 +7,7 @@
 import type { AppliedEntry, AppliedRow } from '../data/applied-entry.js';
 import { invariant, OxbowError } from '../data/error.js';
 import * as limits from '../data/limits.js';
+import { withheld } from '../data/withheld.js';
 import { bareText, encodeRow, OWN_BARE, OWN_TEXT, withBody } from './record-codec.js';
 import type { CommitEntry, Effect, KeyText, UpdateBody } from '../data/update.js';
 
@@ -33,9 +34,10 @@ export class MadeEntry implements CommitEntry {
   #text: string | undefined;
   /** The length of the text without the update itself (the body) and the closing brace. */
   #bareChars = 0;
+  #withoutArgs: MadeEntry | undefined;
 
-  constructor(decided: Decided) {
-    const { csn, at, id, lamport, user, outcome, effects, body, parts, of } = decided;
+  constructor(decided: Decided, body = decided.body) {
+    const { csn, at, id, lamport, user, outcome, effects, parts, of } = decided;
     this.csn = csn;
     this.at = at;
     this.timestampUs = decided.timestampUs;
@@ -55,7 +57,24 @@ export class MadeEntry implements CommitEntry {
   }
 
   get [OWN_BARE](): CommitEntry {
-    return new BareEntry(this, `${this[OWN_TEXT].slice(0, this.#bareChars)}}`);
+    return new BareEntry(this, this.#bareText);
+  }
+
+  /** The commit for other users than its author. They share it, and its rows are encoded once. */
+  get withoutArgs(): MadeEntry {
+    return (this.#withoutArgs ??= this.#withBody(withheld(this.body)));
+  }
+
+  #withBody(body: UpdateBody): MadeEntry {
+    if (body === this.body) return this;
+    const copy = new MadeEntry(this, body);
+    copy.#text = flat(withBody(body, this.#bareText));
+    copy.#bareChars = this.#bareChars;
+    return copy;
+  }
+
+  get #bareText(): string {
+    return `${this[OWN_TEXT].slice(0, this.#bareChars)}}`;
   }
 
   get applied(): AppliedEntry {

@@ -7,6 +7,7 @@
  */
 import { keyText, OUTCOME_TABLE, outcomeIn, type Tables } from '../../model/index.js';
 import { awaitedMax } from '../../protocol/data/limits.js';
+import { isWithheld } from '../../protocol/data/withheld.js';
 import { byReplica, highest, OxbowError, updateKey } from '../../protocol/index.js';
 import type { CommitEntry, ReplicaId, UpdateId, VersionVector } from '../../protocol/index.js';
 import type { ConflictRecord } from '../outcomes/conflict.js';
@@ -154,13 +155,16 @@ export function isThereAfter(
 
 /**
  * True also if a copy of this replica has had the update committed under a new id, or if `user` has
- * imported it from a file, because the device that made it may be gone.
+ * imported it from a file, because the device that made it may be gone. False if a peer or a bundle
+ * has brought the commit without arguments that a copy had, because we could not repeat it.
  */
-export const isOwnCommit = (
-  { id, body, user: author }: CommitEntry, isOwn: Restored['isOwn'], user: string | null,
-): boolean =>
-  isOwn(id.replica) || (body?.formerly !== undefined && isOwn(body.formerly.replica))
+export function isOwnCommit(
+  { id, body, outcome, user: author }: CommitEntry, isOwn: Restored['isOwn'], user: string | null,
+): boolean {
+  if (isWithheld(body) && outcome.kind !== 'rejected') return false;
+  return isOwn(id.replica) || (body?.formerly !== undefined && isOwn(body.formerly.replica))
     || (body?.rescued === true && author === user);
+}
 
 /** Refused updates have changed nothing, so nobody misses them. */
 function recordOf(

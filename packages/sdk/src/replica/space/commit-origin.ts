@@ -4,7 +4,10 @@
  */
 import type { AppDefinition } from '../../model/index.js';
 import { isCorrection } from '../../model/run/inserted-rows.js';
-import type { CommitEntry, Row, Update, UpdateBody, UpdateId } from '../../protocol/index.js';
+import type {
+  CommitEntry, Outcome, Row, Update, UpdateBody, UpdateId,
+} from '../../protocol/index.js';
+import { withheld } from '../../protocol/data/withheld.js';
 import type { LogEntry } from '../log/log.js';
 import { isEntryOf } from '../log/recent-log.js';
 import { takenOver } from './reception.js';
@@ -35,7 +38,10 @@ export function originOf<A extends AppDefinition>(
   // gets a new ID.
   const settles = isHeld || held?.own === false ? [held] : [];
   const own = takenOver(state, entry);
-  const body = isHeld ? bodyToKeep(held, correctionIn(entry, held)) : receivedBody(entry, own);
+  const known = isHeld ? bodyToKeep(held, correctionIn(entry, held)) : receivedBody(entry, own);
+  // The arguments that a peer or a bundle has brought were needed only until the commit.
+  const isAnothers = isHeld && !held.own && !held.update.rescued && user !== state.user;
+  const body = known && isAnothers ? withheld(known) : known;
   // A lost update from a file comes back under a new ID, from its author or a second import.
   const firstId = user === state.user ? body?.formerly : undefined;
   const lostAs = firstId && !state.ids.wasOurs(firstId.replica) ? firstId : undefined;
@@ -50,9 +56,23 @@ export function originOf<A extends AppDefinition>(
 
 function receivedBody({ body }: CommitEntry, own: LogEntry | undefined): UpdateBody | undefined {
   // The server leaves out the arguments of some updates. Ours are needed if it loses the commit.
-  const told = own && body ? { ...body, args: own.update.args } : body;
+  const told = own && body ? { ...body, version: own.update.version, args: own.update.args } : body;
   // An imported update cannot be repeated without them, so it must not count as ours here.
   return told?.rescued && told.args === null ? { ...told, rescued: false } : told;
+}
+
+/**
+ * The outcome of an own update whose commit is the next one. A peer or a bundle brings a rejection
+ * without its detail, but the author finds that by running the update on the rows that the server
+ * had. Those of other spaces may have changed since.
+ */
+export function outcomeWithDetail<A extends AppDefinition>(
+  { runner, layers }: SpaceState<A>, { outcome, body }: CommitEntry, own: LogEntry,
+): Outcome {
+  if (!body || outcome.kind !== 'rejected' || outcome.detail !== undefined) return outcome;
+  if (runner.app.definitions.get(body.name)?.spaces) return outcome;
+  const again = runner.run(own, layers.base).outcome;
+  return again.kind === 'rejected' && again.code === outcome.code ? again : outcome;
 }
 
 const correctionIn = ({ effects }: CommitEntry, { update }: LogEntry): Row | null | undefined =>

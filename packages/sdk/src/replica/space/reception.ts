@@ -129,7 +129,7 @@ export function takenOver(holding: Holding, { id, user, body }: CommitEntry): Lo
   const isOpen = holding.ids.lost !== undefined || first.update.formerly === undefined;
   const { name, at, args } = first.update;
   const isSame = user === holding.user && name === body.name && at === body.at;
-  // The commit of an update over several spaces has no arguments.
+  // The commit has no arguments if it comes from a peer, or is of an update over several spaces.
   return isOpen && isSame && (body.args === null || sameValue(args, body.args)) ? first : undefined;
 }
 

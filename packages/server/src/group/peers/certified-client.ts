@@ -10,16 +10,15 @@
 import {
   decodeCertificate, decodeUpdate, encodeCertificate, encodeEntry, encodeMessage, encodePeerMessage,
   isOfKey, isRevokedBy, isSignedUpdate, isTabOf, limits, OxbowError, profileOf, proofOf,
-  signableCertificate, signableCommit, signableKey, signablePattern, signableUpdate, SignalBudget,
-  type AppDefinition, type Certificate, type CertificateMessage, type CertifiedPatterns,
-  type Certify, type CommitEntry, type FixedAddress, type Message, type PeerMessage, type ReplicaId,
-  type RevocationsMessage, type Signal, type Signatures, type Signed, type SignedUpdate,
-  type SignedUpdates, type SpaceId, type Update, type Updates,
+  publicEntry, signableCertificate, signableCommit, signableKey, signablePattern, signableUpdate,
+  SignalBudget, type AppDefinition, type Certificate, type CertificateMessage,
+  type CertifiedPatterns, type Certify, type CommitEntry, type FixedAddress, type Message,
+  type PeerMessage, type ReplicaId, type RevocationsMessage, type Signal, type Signatures,
+  type Signed, type SignedUpdate, type SignedUpdates, type SpaceId, type Update, type Updates,
 } from '@oxbow/sdk/internal';
 import type { Introductions, Present } from './introductions.js';
 import type { Author } from '../../space/ledger/author.js';
 import { standInFor } from '../../space/ledger/unproved-ids.js';
-import { publicEntry } from '../../space/ledger/private-details.js';
 import type { Certifier } from '../../clients/certifier.js';
 import type { RevocationList } from './revocation-list.js';
 import type { Turn } from '../../clients/turn.js';
@@ -309,16 +308,15 @@ export class CertifiedClient implements Present {
 
   /**
    * Makes the frame of a message. Commits are signed if the client can pass them on. A very large
-   * one stays without a signature. If the client gets a detail that its peers must not see, it gets
-   * the signed commits without that detail separately.
+   * one stays without a signature. If the client gets arguments or a detail that its peers must not
+   * see, it gets the signed commits without them separately.
    */
   encode(message: Message): string {
     if (message.kind !== 'commits' || !this.isCertified || !message.entries.every(isSignable)) {
       return encodeMessage(message);
     }
     const { space, history } = message;
-    const { app } = this.#node.config;
-    if (message.entries.some((entry) => publicEntry(entry, app) !== entry)) {
+    if (message.entries.some((entry) => publicEntry(entry) !== entry)) {
       this.send(this.signaturesOf(space, message.entries));
       return encodeMessage(message);
     }
@@ -331,7 +329,7 @@ export class CertifiedClient implements Present {
     const { messageChars = limits.messageCharsTarget } = this.#client;
     const signed: Signed[] = [];
     let chars = 0;
-    for (const entry of entries.map((one) => publicEntry(one, this.#node.config.app))) {
+    for (const entry of entries.map(publicEntry)) {
       if (!isSignable(entry)) continue;
       chars += encodeEntry(entry).length;
       if (signed.length > 0 && chars > messageChars) break;

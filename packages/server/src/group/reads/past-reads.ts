@@ -13,8 +13,7 @@
  * Then this moment is settled for the space. Later questions about it, such as those for the next
  * rows, go to the database at once.
  */
-import type { SpaceId } from '@oxbow/sdk/internal';
-import { effectFor } from '../../space/ledger/private-details.js';
+import { publicEffect, type SpaceId } from '@oxbow/sdk/internal';
 import type { PastAsk, PastFound } from '../../space/store/state-store.js';
 import { isDate } from '../../time/timestamps.js';
 import type { Barriers } from './barriers.js';
@@ -122,7 +121,7 @@ export class PastReads {
     const { space, id, atUs, reader } = ask;
     if (found === undefined) return reader.pastFailed(space, id, 'store-busy');
     this.#noteSettled(space, atUs);
-    const rows = found.kind === 'rows' && { rows: found.rows.map((row) => effectFor(row)) };
+    const rows = found.kind === 'rows' && { rows: found.rows.map(publicEffect) };
     reader.pastFound(space, id, { ...found, ...rows });
   }
 

@@ -208,10 +208,11 @@ export class RecentLog {
   }
 }
 
-/** The text counts once, for the shorter form that the commit's author gets. */
+/** The text counts twice, for the shorter forms that the commit's author and its readers get. */
 function decodedBytes({ effects, body, outcome }: CommitEntry, text: string): number {
   const rows = effects.reduce((sum, { row }) => sum + EFFECT_BYTES + rowBytes(row), 0);
-  return DECODED_BYTES + rows + valueBytes(body?.args) + valueBytes(outcome) + valueBytes(text);
+  return DECODED_BYTES + rows + valueBytes(body?.args) + valueBytes(outcome)
+    + 2 * valueBytes(text);
 }
 
 /** The rows of a long commit would otherwise be decoded later, where a failure is not expected. */
