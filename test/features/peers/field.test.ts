@@ -30,7 +30,7 @@ async function office() {
   addPeersKey(file);
   const server = createServer({
     app: appOf(today), data: join(folder, 'data'), port: 0, auth: { devAuth: true }, peers: { file },
-    logger: silentLogger, limits: { firstLoadCommitCharsMax: 1 },
+    logger: silentLogger,
   });
   const { url } = await server.listen();
   onTestFinished(() => server.close());

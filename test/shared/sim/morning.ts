@@ -13,7 +13,7 @@ export const MORNING: Scene = {
   servers: 1, programs: 4, browsers: 0, peers: 1, sharing: 1, rights: 0, erasure: 0, files: 0, idle: 0,
   faults: {
     restore: undefined, app: { upgradeAtMs: Infinity }, titleChars: 0, turmoilMs: 6_000, mutateEveryMs: 600, burst: 2,
-    keptEntries: 999, keptChars: 1_000_000, firstLoadChars: 1, sharing: { unopened: 0.5 },
+    keptEntries: 999, keptChars: 1_000_000, sharing: { unopened: 0.5 },
     network: { meanMs: 5, loss: 0, duplication: 0, reordering: 0, cutEveryMs: 3_000, carriedChars: 0, holes: 0 },
     mesh: {
       meetEveryMs: 300, stallEveryMs: 0, aloneEveryMs: 3_000, aloneFromMs: Infinity, skewMs: 0, liars: 0,

@@ -148,8 +148,6 @@ export interface Swarm {
   readonly keptMs?: number;
   /** See `NodeLimits.keptCharsInAllMax`. With this, a node also reads only two spaces at once. */
   readonly keptCharsInAll?: number;
-  /** See `NodeLimits.firstLoadCommitCharsMax`. */
-  readonly firstLoadChars?: number;
   /** How many chars of commits the replicas keep (clients/log-trims.ts). Default: no limit. */
   readonly keptChars?: number;
   /** See `PaxosLimits.loneTickMs`. */

@@ -5,8 +5,8 @@ import { MORNING } from './morning.js';
 import { SHARED_MONEY } from './sharing.js';
 import type { Scene } from './swarm.js';
 
-/** Servers stop mutations, build each index row by row, and give each first load the rows. */
-const APP_CODE = { stopsCode: 0.03, indexUnits: 1, firstLoadChars: 1 };
+/** Servers stop mutations, and build each index row by row. */
+const APP_CODE = { stopsCode: 0.03, indexUnits: 1 };
 /** Some updates outlast an election timeout, some are stopped, and a turn migrates one row. */
 export const LONG_TURNS = { slowCode: 0.05, stopsCode: 0.03, migrationMs: 0 };
 /** So many commits that replicas rewrite their pages, and delete trimmed commits from the disk. */
@@ -18,7 +18,7 @@ export const MANY_COMMITS: Scene['faults'] = {
 /** Devices often get all rows, in many pages, and spaces are erased. */
 export const SMALL_PAGES: Scene = {
   servers: 1, programs: 2, browsers: 1, pageRows: 1, combined: 1, features: ['erasure', 'closed spaces'], idle: 0,
-  faults: { firstLoadChars: 1, keptEntries: 4, programs: { crashEveryMs: 1_500 } },
+  faults: { keptEntries: 4, programs: { crashEveryMs: 1_500 } },
 };
 
 /** The tabs have only a phone's faults, so that the time until an update is saved has a bound. */

@@ -262,11 +262,6 @@ export interface NodeLimits {
    */
   readonly keptCharsInAllMax: number;
   /**
-   * A device that has nothing gets a space's commits up to this size, and otherwise its rows.
-   * Commits have each row twice, as an argument and as a result, but rows cost a round trip more.
-   */
-  readonly firstLoadCommitCharsMax: number;
-  /**
    * The size of one commit that the server makes itself. It makes such commits to convert rows to a
    * new version of the app, and to save the results of updates for clients that are offline.
    */
@@ -327,7 +322,6 @@ export const nodeLimits: NodeLimits = {
   keptCharsMax: 4 * MI,
   keptMs: 30 * 86_400_000,
   keptCharsInAllMax: 256 * MI,
-  firstLoadCommitCharsMax: 256 * KI,
   liftCharsMax: 256 * KI,
 };
 

@@ -79,6 +79,13 @@ export class SpaceFeed implements Holder {
   readonly #addressee: Addressee;
   readonly #reader: Reader;
   /**
+   * True if a client that has nothing must get the rows, because the commits from before it came
+   * would show rows that were deleted or overwritten since.
+   */
+  readonly #beginsWithRows: boolean;
+  /** The client has got no earlier commits than those after this one from this feed. */
+  #sentAfterCsn = Infinity;
+  /**
    * The replicas of which the client had tentative updates when it last opened the space, or has
    * brought some since. With all rows it must learn which of these are committed.
    */
@@ -107,6 +114,7 @@ export class SpaceFeed implements Holder {
     this.#node = node;
     this.#history = node.config.history;
     this.#client = client;
+    this.#beginsWithRows = client.takesRowsFirst && actor.chosenCsn > 0;
     const { user, replica: own } = client.author();
     this.#reader = { user, replica: own };
     const isHere = (replica: ReplicaId): boolean =>
@@ -259,11 +267,6 @@ export class SpaceFeed implements Holder {
     return hasPrivateDetails(entry) ? entry : publicEntry(entry);
   }
 
-  get givesRowsFirst(): boolean {
-    const { firstLoadCommitCharsMax: charsMax } = this.#node.config.limits;
-    return this.#client.takesRowsFirst && this.#actor.keptChars > charsMax;
-  }
-
   summary(): Summary {
     const { chosenCsn, inFlight } = this.#actor;
     return { history: this.#history, csn: chosenCsn, vector: inFlight };
@@ -278,15 +281,21 @@ export class SpaceFeed implements Holder {
   ): readonly CommitEntry[] | 'trimmed' {
     if (this.#client.isInDoubt()) return NONE;
     if (this.#isBaseOwed && csn < this.#actor.chosenCsn) return 'trimmed';
-    // Unlike with `givesRowsFirst`, the client waits if the last rows are not chosen yet.
-    if (csn === 0 && this.#client.takesRowsFirst && this.#actor.isCostlyToReplay) return 'trimmed';
+    if (csn === 0 && this.#beginsWithRows) return 'trimmed';
     const entries = this.#actor.entriesAfter(csn, maxEntries, maxChars);
-    return entries === 'trimmed' ? entries : entries.map((entry) => this.#told(entry));
+    if (entries === 'trimmed') return entries;
+    this.#sentAfterCsn = Math.min(this.#sentAfterCsn, csn);
+    return entries.map((entry) => this.#told(entry));
   }
 
-  /** Commits that the client wants only for its peers, the newest one first. */
-  newestBetween(after: number, before: number): readonly CommitEntry[] {
+  /**
+   * Commits that the client wants only for its peers, the newest one first. A peer that lags needs
+   * them to take the client's updates. A viewer makes none, so it gets no commits from before its
+   * rows.
+   */
+  newestBetween(wanted: number, before: number): readonly CommitEntry[] {
     if (this.#client.isInDoubt()) return NONE;
+    const after = this.right === 'rw' ? wanted : Math.max(wanted, this.#sentAfterCsn);
     const entries: CommitEntry[] = [];
     for (let csn = before - 1; csn > after && entries.length < limits.signedCommitsAtOnce; csn--) {
       const kept = this.#actor.entriesAfter(csn - 1, 1);
@@ -342,8 +351,9 @@ export class SpaceFeed implements Holder {
     if (outcomes.length > 0) this.#group.add(this.#actor, outcomes);
     // The space may still have an older copy of its rows for this client. Do not use it if the
     // client needs a newer one.
-    return this.#actor.snapshots.for(
-      this.#isBaseOwed || isDroppedHistory(theirHistory) ? undefined : replica);
+    const { snapshots } = this.#actor;
+    if (this.#isBaseOwed || isDroppedHistory(theirHistory)) return snapshots.for();
+    return theirHistory === '' ? snapshots.forNewcomer(this.#reader) : snapshots.for(replica);
   }
 
   delivered(): void {

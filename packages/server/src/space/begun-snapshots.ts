@@ -44,6 +44,13 @@ export class BegunSnapshots {
     return begun?.readers.has(keyOf(reader)) === true ? begun.snapshot : undefined;
   }
 
+  /** The snapshot that the reader was last offered, unless it has got all of it. */
+  of(reader: Reader): StateSnapshot | undefined {
+    const key = keyOf(reader);
+    for (const { readers, snapshot } of this.#byCsn.values()) if (readers.has(key)) return snapshot;
+    return undefined;
+  }
+
   /** The reader gets this snapshot now, instead of any other. */
   note(reader: Reader, snapshot: StateSnapshot): void {
     const { csn } = snapshot.head;

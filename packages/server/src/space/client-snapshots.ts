@@ -4,8 +4,8 @@
  * now, and given later.
  */
 import { invariant, type ReplicaId } from '@oxbow/sdk/internal';
-import { BegunSnapshots } from './begun-snapshots.js';
-import { GivenSnapshot, type StateSnapshot } from './given-snapshot.js';
+import { BegunSnapshots, type Reader } from './begun-snapshots.js';
+import { GivenSnapshot, hasWrittenSince, type StateSnapshot } from './given-snapshot.js';
 
 export interface SnapshotSource {
   /** Copies the present rows. */
@@ -44,6 +44,12 @@ export class ClientSnapshots {
     invariant(snapshot.head.csn <= this.#source.chosenCsn(), 'clients get only chosen commits');
     this.#given.note(snapshot);
     return snapshot;
+  }
+
+  /** Like `for`, but a first download gets an older copy only if it was offered that one before. */
+  forNewcomer(reader: Reader): StateSnapshot | undefined {
+    const offered = this.begun.of(reader);
+    return offered && hasWrittenSince(offered, reader.replica) ? offered : this.for();
   }
 
   #present(): StateSnapshot | undefined {

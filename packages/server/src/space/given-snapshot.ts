@@ -48,8 +48,7 @@ export class GivenSnapshot {
   /** Returns the old copy if updates of this client were committed after it. */
   for(replica: ReplicaId): StateSnapshot | undefined {
     const given = this.#given;
-    return given && tabIdsOf(replica).some((id) => given.ledger.hasWrittenSince(id))
-      ? given : undefined;
+    return given && hasWrittenSince(given, replica) ? given : undefined;
   }
 
   /** Call this before an update of that replica is executed. */
@@ -67,6 +66,10 @@ export class GivenSnapshot {
     if (at - firstKeptCsn < csn - at) this.#given = undefined;
   }
 }
+
+/** True if updates from a tab of this replica's profile were committed after the copy. */
+export const hasWrittenSince = ({ ledger }: StateSnapshot, replica: ReplicaId): boolean =>
+  tabIdsOf(replica).some((id) => ledger.hasWrittenSince(id));
 
 /** Returns the ids of all tabs of a replica's browser profile. */
 export function tabIdsOf(replica: ReplicaId): ReplicaId[] {

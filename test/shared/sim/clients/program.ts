@@ -540,7 +540,7 @@ export class SimProgram implements Viewer, Customer {
     if (outcome.kind === 'rejected' || (body.name !== 'add' && body.name !== 'book')) return;
     // If a snapshot skips a commit, the update keeps the inverse that it had while it was pending.
     // That needs loaded rows, the outcome that was shown, and no earlier copy of the update.
-    const mayGetRowsFirst = swarm.firstLoadChars !== undefined && body.context.csn === 0;
+    const mayGetRowsFirst = body.context.csn === 0;
     const mayGetBase = swarm.keptEntries < 1_000 || swarm.keptMs !== undefined || mayGetRowsFirst;
     const isReissued = truth.entries.some((one) => one.body?.formerly && firstIdOf(one) === firstIdOf(entry));
     const isForeseen = body.name === 'add' && body.context.csn > 0 && !isReissued && !body.needs;

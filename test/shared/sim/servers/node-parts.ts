@@ -115,7 +115,6 @@ export function nodePartsOf(
       ...(swarm.keptCharsInAll !== undefined && { keptCharsInAllMax: swarm.keptCharsInAll }),
       ...(swarm.indexUnits !== undefined && { indexUnitsPerTurn: swarm.indexUnits }),
       ...(swarm.migrationMs !== undefined && { migrationMsPerTurn: swarm.migrationMs }),
-      ...(swarm.firstLoadChars !== undefined && { firstLoadCommitCharsMax: swarm.firstLoadChars }),
       stepsPerTurnMax: STEPS_PER_TURN_MAX,
       toldCharsPerTurnMax: TOLD_CHARS_PER_TURN_MAX,
     },

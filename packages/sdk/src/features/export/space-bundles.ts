@@ -25,13 +25,16 @@ export async function exportBundle<A extends AppDefinition>(
   return new TextEncoder().encode(writeBundle(parts.id, forAnyReader(parts.replica), base));
 }
 
-/** Nobody knows who will read the file, so it has only what a server would send to another user. */
+/**
+ * Nobody knows who will read the file, so it has only what a server would send to another user: the
+ * present rows if the reader has nothing, and otherwise the public form of each commit.
+ */
 export const forAnyReader = (replica: HolderSource): HolderSource => ({
   summary: () => replica.summary(),
   settledSeq: (of) => replica.settledSeq(of),
   tentativeAfter: (cursor, max) => replica.tentativeAfter(cursor, max),
   entriesAfter(csn, max) {
-    const entries = replica.entriesAfter(csn, max);
+    const entries = csn === 0 ? 'trimmed' : replica.entriesAfter(csn, max);
     return entries === 'trimmed' ? entries : entries.map(publicEntry);
   },
   snapshot() {

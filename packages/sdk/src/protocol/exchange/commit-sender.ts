@@ -97,8 +97,7 @@ export class CommitSender {
       // our history (`decidesHistory`).
       return isAuthority || holder.decidesHistory === true ? this.#beginTransfer() : 0;
     }
-    const isLong = summary.csn > limits.transferBehindEntries;
-    if (csn === 0 && (isLong || holder.givesRowsFirst === true)) {
+    if (csn === 0 && summary.csn > limits.transferBehindEntries) {
       const sent = this.#beginTransfer();
       if (sent > 0) return sent;
     }

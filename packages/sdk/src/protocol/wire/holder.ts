@@ -88,8 +88,6 @@ export interface HolderSource {
   readonly decidesHistory?: boolean;
   /** The form of a commit for a receiver that has its update already. Default: `bareEntry`. */
   shortened?(entry: CommitEntry): CommitEntry;
-  /** True if a receiver that has nothing should get the rows, although all commits are kept. */
-  readonly givesRowsFirst?: boolean;
   summary(): Summary;
   /**
    * The number of the last update of that replica that has a final outcome; 0 if the replica is

@@ -44,13 +44,6 @@ export function isBehind(app: AppDefinition, tables: Reader): boolean {
   return hasSteps(app, Math.min(version, from));
 }
 
-const MANY_ROWS = 256;
-
-/** True if the space has many rows, and the server has migrated it at some time. */
-export const hasManyMigrated = (app: AppDefinition, tables: Tables): boolean =>
-  formRowOf(tables)?.['ran'] !== undefined &&
-  [...app.shapes.keys()].reduce((sum, table) => sum + tables.size(table), 0) > MANY_ROWS;
-
 /**
  * The version of the app's rows, which is that of its last step. If spaces recorded the app's own
  * version, rolling back any release would close those that were created under it.
