@@ -23,6 +23,7 @@ const MISTAKES: Readonly<Record<string, () => unknown>> = {
 // Most tests serve the app without these rules, so it doesn't declare them itself.
 export default withServerRules({ ...app, needsServerRules: true }, {
   misbehave: { after: (_tx, { title }) => void MISTAKES[title]?.() },
+  post: { authorize: (_tx, { title, pin }) => pin !== 'wrong' || reject('wrong-pin', { title }) },
   approve: {
     authorize: (_tx, _args, { claims }) => claims?.['role'] === 'manager' || reject('no-manager'),
     after: (tx, { id }, { space, serverNow }) =>

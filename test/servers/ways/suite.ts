@@ -29,6 +29,7 @@ import { peers } from './topics/peers.js';
 import { presence } from './topics/presence.js';
 import { queries } from './topics/queries.js';
 import { quotas } from './topics/quotas.js';
+import { readers } from './topics/readers.js';
 import { reauthorize } from './topics/reauthorize.js';
 import { reports } from './topics/reports.js';
 import { rewind } from './topics/rewind.js';
@@ -41,7 +42,7 @@ import type { Way } from './ways.js';
 const topics = {
   metrics, order, transactions, rules, quotas, access, listing, reauthorize, past, peers, erasure,
   import: importing, presence, jobs, changeFeed, reports, files: filesInRows, rewind, runaway, keep,
-  queries, offline, calls, bytes, compaction, damage, backups, spaceLog, constraints,
+  queries, offline, calls, bytes, compaction, damage, backups, spaceLog, constraints, readers,
 };
 /**
  * These run the same code on every kind of server, once the request has reached the space's leader.
@@ -49,7 +50,7 @@ const topics = {
  */
 const ALIKE_EVERYWHERE: readonly unknown[] = [order, rules, quotas, listing, importing, jobs, changeFeed, reports, queries, bytes];
 /** A brief run has these. The other features have short tests in their own folders. */
-const BRIEF: readonly unknown[] = [metrics, order, transactions, rules, quotas, access, reauthorize, filesInRows, runaway];
+const BRIEF: readonly unknown[] = [metrics, order, transactions, rules, quotas, access, reauthorize, filesInRows, runaway, readers];
 
 function isInRun(topic: unknown, way: Way): boolean {
   if (!isAtLength) return BRIEF.includes(topic);

@@ -2,24 +2,47 @@ import { describe, expect, it } from 'vitest';
 import { ROWS_FIRST, protocolVersions } from '@oxbow/sdk/internal';
 import { replicaOf, spaceOf, TestClient, TestServer } from './testing/test-server.js';
 
-it.each([
-  ['the rows, if the commits are long', 40, [ROWS_FIRST], false],
-  ['the commits, if they are short', 2, [ROWS_FIRST], true],
-  ['the commits, if the client has not asked for rows', 40, [], true],
-])('a first load gets %s', (_what, count, features, getsCommits) => {
-  const server = new TestServer().start();
-  const ann = server.client('r1').open('team');
-  for (let at = 0; at < count; at++) ann.bring('team', ann.update('add', { id: 'c', by: 1, note: 'x'.repeat(10_000) }));
+function newcomer(server: TestServer, user: string, features = [ROWS_FIRST]): TestClient {
+  server.tokens.set(user, { user, spaces: { '*': 'rw' } });
+  const replica = replicaOf(`r-${user}`);
+  const client = new TestClient(server, server.connect(), replica);
+  client.say({ kind: 'hello', versions: protocolVersions, app: 'test', appVersion: 1, replica, token: user, features });
   server.settle();
-  server.tokens.set('bob', { user: 'bob', spaces: { '*': 'r' } });
-  const bob = new TestClient(server, server.connect(), replicaOf('r2'));
-  bob.say({
-    kind: 'hello', versions: protocolVersions, app: 'test', appVersion: 1,
-    replica: replicaOf('r2'), token: 'bob', features,
+  return client.open('team');
+}
+
+function add(client: TestClient): void {
+  client.bring('team', client.update('add', { id: 'c', by: 1 }));
+  client.server.settle();
+}
+
+describe('a first load', () => {
+  it.each([
+    ['the rows, even after a single commit', [ROWS_FIRST], false],
+    ['the commits, if the client has not asked for rows', [], true],
+  ])('gets %s', (_what, features, getsCommits) => {
+    const server = new TestServer().start();
+    add(server.client('r1').open('team'));
+    const bob = newcomer(server, 'bob', features);
+    expect([bob.entries('team').length > 0, bob.all('transfer').length > 0]).toEqual([getsCommits, !getsCommits]);
   });
-  server.settle();
-  bob.open('team');
-  expect([bob.entries('team').length > 0, bob.all('transfer').length > 0]).toEqual([getsCommits, !getsCommits]);
+
+  it('gets the commits that follow if the space was empty', () => {
+    const server = new TestServer().start();
+    const bob = newcomer(server, 'bob');
+    add(server.client('r1').open('team'));
+    expect([bob.entries('team').length, bob.all('transfer').length]).toEqual([1, 0]);
+  });
+
+  it('that was cut after a write gets the rows from its own first attempt, and not older ones', () => {
+    const server = new TestServer().start();
+    const ann = server.client('r1').open('team');
+    for (let i = 0; i < 10; i++) add(ann);
+    newcomer(server, 'cem');
+    add(ann);
+    add(newcomer(server, 'bob'));
+    expect(newcomer(server, 'bob').all('transfer')).toMatchObject([{ csn: 11 }]);
+  });
 });
 
 it('a full download names the timestamp of its last commit', () => {

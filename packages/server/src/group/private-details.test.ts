@@ -69,12 +69,65 @@ describe('the detail of a rejection', () => {
     expect(signed?.text).not.toContain(SECRET);
   });
 
-  it('is signed if any reader could find it, so that it reaches its author through peers', () => {
+  it('is kept from certified readers even if the mutation has no server rules', () => {
     const server = new TestServer({ certifier: testCertifier() }).start();
     const [ann, bob] = [certified(server, 'ann'), certified(server, 'bob')];
     ann.bring('team', ...['a', 'b'].map((id) => ann.update('book', { id, room: 'red', hour: 9 })));
     server.settle();
-    expect(outcomesAt(bob)[1]).toMatchObject({ code: 'room-taken', detail: { room: 'red' } });
+    expect(outcomesAt(ann)[1]).toMatchObject({ code: 'room-taken', detail: { room: 'red' } });
+    expect(outcomesAt(bob)[1]).toEqual({ kind: 'rejected', code: 'room-taken' });
+  });
+});
+
+describe('the arguments of an update', () => {
+  const ARGS = { id: 'c', by: 1, pin: 'never-stored' };
+  const argsAt = (client: TestClient) => client.entries('team').map(({ body }) => body?.args);
+  const add = (client: TestClient): void => {
+    client.bring('team', client.update('add', ARGS));
+    client.server.settle();
+  };
+
+  it("stay in the log and go to the author's other devices, but to no other user", () => {
+    const server = new TestServer().start();
+    const ann = server.client('r1', 'ann').open('team');
+    const live = [server.client('r2', 'ann').open('team'), server.client('r3', 'bob').open('team')];
+    add(ann);
+    const restarted = server.restarted();
+    const later = ['ann', 'bob'].map((user) => restarted.client(`r-${user}`, user).open('team'));
+    expect([...live, ...later].map(argsAt)).toEqual([[ARGS], [null], [ARGS], [null]]);
+  });
+
+  it("don't go from one anonymous visitor to another", () => {
+    const server = new TestServer().start();
+    const author = server.client('r1', 'guest', { user: null }).open('team');
+    const otherTab = server.client('r1_1', 'guest', { user: null }).open('team');
+    const stranger = server.client('r2', 'guest', { user: null }).open('team');
+    add(author);
+    borrow(author);
+    expect(framesTo(author)).toContain(SECRET);
+    expect(argsAt(otherTab)[0]).toEqual(ARGS);
+    expect(argsAt(stranger)).toEqual([null, null]);
+    expect(framesTo(stranger)).not.toContain(SECRET);
+  });
+
+  it('are in no signed commit, and all readers get the same signature', () => {
+    const server = new TestServer({ certifier: testCertifier() }).start();
+    const [ann, bob] = [certified(server, 'ann'), certified(server, 'bob')];
+    add(ann);
+    const signedFor = ({ link }: TestClient) =>
+      server.certified.get(link)?.flatMap((message) => ('entries' in message ? message.entries : []));
+    expect(signedFor(bob)).toHaveLength(1);
+    expect(signedFor(ann)).toEqual(signedFor(bob));
+    expect(framesTo(bob) + JSON.stringify(signedFor(bob))).not.toContain(ARGS.pin);
+  });
+
+  it('cannot be guessed from their hash in the commit of a retry', () => {
+    const server = new TestServer().start();
+    const [ann, bob] = [server.client('r1', 'ann').open('team'), server.client('r2', 'bob').open('team')];
+    const retries = { replica: ann.replica, seq: 9, at: 1, argsHash: 4_711 };
+    ann.bring('team', ann.update('add', ARGS, { needs: { policy: 'reject', seqs: {}, retries } }));
+    server.settle();
+    expect(bob.entries('team')[0]?.body?.needs?.retries).toEqual({ ...retries, argsHash: 0 });
   });
 });
 
