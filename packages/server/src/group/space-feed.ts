@@ -5,11 +5,11 @@
  * others.
  */
 import {
-  bareEntry, byReplica, cutPages, formRowOf, hasPrivateDetails, isDroppedHistory, isForeign, isOfKey,
-  isTabOf, limits, OUTCOME_TABLE, publicEntry, realHistory, TRANSACTED_TABLE, type BaseSnapshot,
-  type CommitEntry, type Holder, type LedgerLine, type Mark, type PageRow, type Reception,
-  type RecoveryInfo, type ReplicaId, type Row, type SnapshotPage, type Summary, type TentativeRun,
-  type Told, type Update,
+  bareEntry, byReplica, cutPages, formRowOf, hasPrivateDetails, isDroppedHistory, isForeign,
+  isOfKey, isTabOf, limits, OUTCOME_TABLE, profileOf, publicEntry, realHistory, TRANSACTED_TABLE,
+  type BaseSnapshot, type CommitEntry, type Holder, type LedgerLine, type Mark, type PageRow,
+  type Reception, type RecoveryInfo, type ReplicaId, type Row, type SnapshotPage, type Summary,
+  type TentativeRun, type Told, type Update,
 } from '@oxbow/sdk/internal';
 import type { SpaceActor } from '../space/actor.js';
 import type { Reader } from '../space/begun-snapshots.js';
@@ -118,7 +118,7 @@ export class SpaceFeed implements Holder {
     const { user, replica: own } = client.author();
     this.#reader = { user, replica: own };
     const isHere = (replica: ReplicaId): boolean =>
-      isTabOf(own, replica) || this.#held.includes(replica);
+      isTabOf(profileOf(own), replica) || this.#held.includes(replica);
     const owns = (replica: ReplicaId): boolean =>
       actor.admission.hasWritten(replica, user) && (user !== null || isHere(replica));
     this.#addressee = { user, owns };
@@ -261,7 +261,7 @@ export class SpaceFeed implements Holder {
     return this.#client.right();
   }
 
-  /** A certified client passes the commit on, so it gets the form that is signed if that will do. */
+  /** A certified client passes the commit on, so it gets the signed form if that will do. */
   shortened(entry: CommitEntry): CommitEntry {
     if (!this.#client.isCertified()) return bareEntry(entry);
     return hasPrivateDetails(entry) ? entry : publicEntry(entry);
