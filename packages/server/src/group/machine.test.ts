@@ -314,16 +314,16 @@ describe('clients', () => {
   it('get only as much as the protocol allows without an acknowledgement, and the rest after it', () => {
     const server = new TestServer().start();
     const ann = server.client('r1').open('team');
-    const bob = server.client('r2', 'bob').open('team');
+    const phone = server.client('r2').open('team');
     const text = 'x'.repeat(100_000);
     for (let i = 0; i < 20; i++) ann.bring('team', ann.update('throws', { text }));
     server.settle();
-    const first = bob.entries('team').length;
+    const first = phone.entries('team').length;
     expect(first).toBeGreaterThan(5);
     expect(first).toBeLessThan(15);
-    bob.say({ kind: 'ack', received: 10_000_000 });
+    phone.say({ kind: 'ack', received: 10_000_000 });
     server.settle();
-    const anns = bob.entries('team').filter(({ id }) => id.replica === ann.replica);
+    const anns = phone.entries('team').filter(({ id }) => id.replica === ann.replica);
     expect(anns.map(({ id }) => id.seq)).toEqual(Array.from({ length: 20 }, (_, i) => i + 1));
   });
 });

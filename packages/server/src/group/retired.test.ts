@@ -88,7 +88,7 @@ it('a copy of the rows lists no replica that first wrote after the copy was made
   let server = new TestServer({ limits }).start();
   for (let n = 0; n < 12; n++) run(server, `run-${n}`);
   server = server.restarted();
-  const listed = toldBy(server, 'early');
+  const listed = toldBy(server, 'browser', 'robot');
   // Two tabs of one browser write.
   for (const [name, counter] of [['browser_1', 500], ['browser_2', 1]] as const) {
     const tab = server.client(name, 'robot').open('team', headOf(server));

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { SpaceId, Update } from '@oxbow/sdk/internal';
 import type { Claims } from '../../clients/outputs.js';
+import { decodeKept } from '../../space/store/stored-commits.js';
 import { membersApp, type Member } from '../testing/members-app.js';
 import { TestGroups } from '../testing/test-groups.js';
 import { spaceOf, TestServer, type TestClient } from '../testing/test-server.js';
@@ -339,7 +340,7 @@ describe('rights from rows in several groups', () => {
   });
 });
 
-describe('a former writer sends no arguments to the readers of a space', () => {
+describe('a former writer gets no arguments into the log of a space', () => {
   function formerWriter() {
     const { server, site, ann } = siteWithAnn('rw');
     const first = ann.open(MONTH).update('note', { id: 'allowed' });
@@ -348,7 +349,7 @@ describe('a former writer sends no arguments to the readers of a space', () => {
     const send = (more: Partial<Update> = {}): unknown[] => {
       ann.bring(MONTH, ann.update('note', { id: 'spam' }, more));
       server.settle();
-      return server.client('r2', 'boss').open(MONTH).entries(MONTH)
+      return (server.store.stored(spaceOf(MONTH))?.entries ?? []).map(decodeKept)
         .filter(({ user }) => user === 'ann').map(({ body }) => body?.args);
     };
     return { server, site, first, send };
