@@ -31,7 +31,7 @@ function withOwnDetailRows(entry: CommitEntry, to: Addressee): CommitEntry {
   if (!isOwner) return publicEntry(entry);
   const effects = entry.effects.map((effect) =>
     (isDetailRow(effect) ? { ...effect, row: outcomeRowFor(effect.row, to) } : effect));
-  return copyCommit(entry, { effects });
+  return copyCommit(publicEntry(entry), { effects });
 }
 
 /** For a row of the table with outcomes. */
