@@ -1,4 +1,4 @@
-/** Readers get rows: neither the arguments of other users, nor the rows that were deleted before they came. */
+/** Readers get neither the arguments of other users, nor rows that were deleted earlier. */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { file, keysFile } from '@oxbow/sdk/node';

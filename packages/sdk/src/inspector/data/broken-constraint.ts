@@ -38,7 +38,8 @@ function runAgain(
 ): Execution | undefined {
   const { app } = runner;
   // The commits of other users, and those of updates over several spaces, lack their arguments.
-  if (body === undefined || isWithheld(body) || app.definitions.get(body.name)?.spaces) return undefined;
+  if (body === undefined || isWithheld(body)) return undefined;
+  if (app.definitions.get(body.name)?.spaces) return undefined;
   const since = kept.since(csn - 1);
   if (since[0]?.entry.csn !== csn || since.some(({ before }) => !before)) return undefined;
   // The oldest version of a row comes last, so that it wins.
