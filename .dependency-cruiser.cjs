@@ -24,7 +24,7 @@ const sdkFolders = [
 
 const serverFolders = [
   'paxos', 'log', 'time', 'transactions', 'snapshots', 'space', 'cluster', 'clients', 'group',
-  'files', 'keep', 'calls', 'drivers', 'store', 'backup', 'resharding', 'engine', 'admin', 'host', 'in-page', 'app-tests', 'cli',
+  'files', 'keep', 'calls', 'releases', 'drivers', 'store', 'backup', 'resharding', 'engine', 'admin', 'host', 'in-page', 'app-tests', 'cli',
 ];
 
 module.exports = {

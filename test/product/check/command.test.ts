@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { readRelease } from '../../../packages/server/src/cli/check/release-file.js';
+import { readRelease } from '../../../packages/server/src/releases/release-file.js';
 import { Stage } from '../../shared/stage/stage.js';
 import { checkedProject, fillingApp, oxbowCheck } from './project.js';
 

@@ -9,11 +9,11 @@ import * as mini from 'zod/mini';
 import { z as zod3 } from 'zod/v3';
 import { base } from '../../../packages/create-oxbow/template/src/app/base.js';
 import { rollbackAdvice } from '../../../packages/server/src/cli/check/advice.js';
-import { canonicalSchema } from '../../../packages/server/src/cli/check/canonical-schema.js';
-import { describeRows } from '../../../packages/server/src/cli/check/describe-schema.js';
-import { narrowings } from '../../../packages/server/src/cli/check/narrowings.js';
-import { unrecordedParts } from '../../../packages/server/src/cli/check/release-file.js';
-import { describeRelease } from '../../../packages/server/src/cli/check/release.js';
+import { canonicalSchema } from '../../../packages/server/src/releases/canonical-schema.js';
+import { describeRows } from '../../../packages/server/src/releases/describe-schema.js';
+import { narrowings } from '../../../packages/server/src/releases/narrowings.js';
+import { unrecordedParts } from '../../../packages/server/src/releases/release-file.js';
+import { describeRelease } from '../../../packages/server/src/releases/release.js';
 import { runs } from '../../chance.js';
 import {
   appWith, described, edited, problemsBetween, RAISED, recorded, STEP, testEdits, uncheckedBetween, UPGRADE, zodLibrary,

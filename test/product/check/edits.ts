@@ -5,9 +5,9 @@ import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { expect, test } from 'vitest';
 import type { z as Zod } from 'zod';
 import { uncheckedChanges } from '../../../packages/server/src/cli/check/advice.js';
-import { compareReleases } from '../../../packages/server/src/cli/check/compare.js';
-import { releaseIn, textOf } from '../../../packages/server/src/cli/check/release-file.js';
-import { describeRelease, type Release } from '../../../packages/server/src/cli/check/release.js';
+import { compareReleases } from '../../../packages/server/src/releases/compare.js';
+import { releaseIn, textOf } from '../../../packages/server/src/releases/release-file.js';
+import { describeRelease, type Release } from '../../../packages/server/src/releases/release.js';
 
 export const zodLibrary = (z: typeof Zod) => ({
   object: (fields: object): StandardSchemaV1 => z.object({ ...fields }),

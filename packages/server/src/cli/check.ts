@@ -12,10 +12,10 @@ import { withProgress } from './program/progress.js';
 import { say } from './program/terminal.js';
 import { rollbackAdvice, uncheckedChanges } from './check/advice.js';
 import { tryBackup, type BackupTrial } from './check/backup-trial.js';
-import { compareReleases } from './check/compare.js';
-import { countOf, findingText, nameOf, quoted, type Finding } from './check/finding.js';
-import { readRelease, RELEASE_FILE, unrecordedParts, writeRelease } from './check/release-file.js';
-import { describeRelease } from './check/release.js';
+import { compareReleases } from '../releases/compare.js';
+import { countOf, findingText, nameOf, quoted, type Finding } from '../releases/finding.js';
+import { readRelease, RELEASE_FILE, unrecordedParts, writeRelease } from '../releases/release-file.js';
+import { describeRelease } from '../releases/release.js';
 
 export interface CheckFlags {
   readonly update?: boolean;

@@ -2,9 +2,9 @@
  * What `oxbow check` says about a release without refusing it: whether it can be rolled back, and
  * which changes the team has to review itself, because only a function can make them safe.
  */
-import { between, newCalls } from './compare.js';
-import { quoted } from './finding.js';
-import { inMutation, inTable, type Release, type ReleasedPart } from './release.js';
+import { between, newCalls } from '../../releases/compare.js';
+import { quoted } from '../../releases/finding.js';
+import { inMutation, inTable, type Release, type ReleasedPart } from '../../releases/release.js';
 
 /** Says what would happen if the team shipped `is` and then deployed `was` again. */
 export function rollbackAdvice(was: Release, is: Release): string {

@@ -8,7 +8,7 @@ import { sameValue, type AppDefinition } from '@oxbow/sdk/internal';
 import { BackupReader, type BackupInput, type Progress } from '../../backup/backup-file.js';
 import { hasFields, type LeftToSchema } from '../../space/running/left-to-schema.js';
 import { ConstraintTrial } from './constraint-trial.js';
-import { countOf, needsMinVersion, quoted, type Finding } from './finding.js';
+import { countOf, needsMinVersion, quoted, type Finding } from '../../releases/finding.js';
 import { StoredRows, tryRow, type Misfit, type StoredRow } from './row-trial.js';
 
 export interface BackupTrial {

@@ -7,7 +7,7 @@ import { keyValue, type AppDefinition, type Row } from '@oxbow/sdk/internal';
 import { constraintClaims, keyClaim, type Claim } from '../../space/import/claims.js';
 import { ClaimSorter } from '../import/claim-sorter.js';
 import { Scratch } from '../import/scratch.js';
-import { countOf, type Finding } from './finding.js';
+import { countOf, type Finding } from '../../releases/finding.js';
 import type { StoredRow } from './row-trial.js';
 
 const EXAMPLES_MAX = 10;

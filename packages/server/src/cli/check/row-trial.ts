@@ -16,7 +16,7 @@ import {
   isRowKey, isSpaceKey, spaceNumberOf, spaceOf, tableOf,
 } from '../../store/records/store-keys.js';
 import { readSpaceRecord, textOf } from '../../store/records/store-records.js';
-import { addStep } from './finding.js';
+import { addStep } from '../../releases/finding.js';
 
 export interface StoredRow {
   readonly space: string;

@@ -5,10 +5,10 @@
  */
 import { join } from 'node:path';
 import { errorMessage, type AppDefinition } from '@oxbow/sdk/internal';
-import { compareReleases } from '../check/compare.js';
-import { findingText } from '../check/finding.js';
-import { readRelease, RELEASE_FILE, writeRelease } from '../check/release-file.js';
-import { describeRelease, type Release } from '../check/release.js';
+import { compareReleases } from '../../releases/compare.js';
+import { findingText } from '../../releases/finding.js';
+import { readRelease, RELEASE_FILE, writeRelease } from '../../releases/release-file.js';
+import { describeRelease, type Release } from '../../releases/release.js';
 
 /** Notes the app as served. A file that can't be read gives a warning, too. */
 export function releaseWarnings(app: AppDefinition, data: string): readonly string[] {

@@ -5,7 +5,7 @@ import { defineApp, memory, mutation, withServerRules } from '@oxbow/sdk';
 import { SDK_VERSION, type AppDefinition } from '@oxbow/sdk/internal';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { fuzz, testServer } from '../../app-tests/index.js';
-import { describeRelease } from '../../cli/check/release.js';
+import { describeRelease } from '../../releases/release.js';
 import { withApp } from '../../cluster/app-version.js';
 import { createServer } from '../../host/create-server.js';
 import { openStore } from '../../in-page/index.js';

@@ -6,8 +6,8 @@
  */
 import { inspect } from 'node:util';
 import { sameValue, type AnySchema } from '@oxbow/sdk/internal';
-import { jsonSchemaOf } from '../../calls/json-schema.js';
-import { isObject, type JsonObject } from '../../calls/reply.js';
+import { jsonSchemaOf } from '../calls/json-schema.js';
+import { isObject, type JsonObject } from '../calls/reply.js';
 import { isRecursive, listIn, targetOf } from './canonical-schema.js';
 
 /** A part counts each time that it is used, so sharing can double the size with each level. */

@@ -11,7 +11,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { renameOver } from '@oxbow/sdk/internal/disk';
 import { errorMessage, OxbowError } from '@oxbow/sdk/internal';
-import { isObject, type JsonObject } from '../../calls/reply.js';
+import { isObject, type JsonObject } from '../calls/reply.js';
 import { canonicalSchema, listIn, sortedEntries } from './canonical-schema.js';
 import { PLACEHOLDERS, type Release, type ReleasedPart } from './release.js';
 

@@ -4,7 +4,7 @@
  * such as `email` are left out, because libraries rewrite them from version to version.
  */
 import { validate, type AnySchema } from '@oxbow/sdk/internal';
-import { jsonSchemaOf } from '../../calls/json-schema.js';
+import { jsonSchemaOf } from '../calls/json-schema.js';
 import {
   allowsAnything, canonicalSchema, fieldOf, unionOf, type Schema,
 } from './canonical-schema.js';

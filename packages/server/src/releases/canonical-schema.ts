@@ -3,8 +3,8 @@
  * versions of one library, write the same union or reference in different ways, and none of that
  * should look like a change to the app. Any JSON is accepted, because people can edit the file.
  */
-import { definitionIn } from '../../calls/json-schema.js';
-import { isObject, type JsonObject } from '../../calls/reply.js';
+import { definitionIn } from '../calls/json-schema.js';
+import { isObject, type JsonObject } from '../calls/reply.js';
 
 export const LOWER_LIMITS = ['minimum', 'exclusiveMinimum', 'minLength', 'minItems', 'minProperties'] as const;
 export const UPPER_LIMITS = ['maximum', 'exclusiveMaximum', 'maxLength', 'maxItems', 'maxProperties'] as const;

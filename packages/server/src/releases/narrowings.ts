@@ -6,7 +6,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { invariant } from '@oxbow/sdk/internal';
-import { definitionIn } from '../../calls/json-schema.js';
+import { definitionIn } from '../calls/json-schema.js';
 import {
   allowsAnything, fieldOf, LOWER_LIMITS, UPPER_LIMITS, type Limit, type Schema,
 } from './canonical-schema.js';
