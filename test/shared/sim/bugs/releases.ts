@@ -112,6 +112,14 @@ export const RELEASE_BUGS: readonly PlantedBug[] = [
     put: 'true',
   },
   {
+    name: 'older-argument-is-dropped',
+    what: 'a server runs an older update without the argument that it no longer knows',
+    breaks: VALUE, home,
+    file: 'packages/server/src/space/decision.ts',
+    find: 'this.#dropsArgument(update, author)',
+    put: 'false',
+  },
+  {
     name: 'min-version-rejects-earlier-work',
     what: 'a server rejects what an old page did before the migration',
     breaks: SOUND, home,

@@ -1,4 +1,4 @@
-/** The releases of one app, written as the manual tells a team to write them. */
+/** The releases of one app. All but the last are written as the manual tells a team to. */
 import {
   defineApp, mutation, table, unchecked, type AppDefinition, type Row,
 } from '@oxbow/sdk/internal';
@@ -16,7 +16,7 @@ export const SINCE = {
   /** `labels` becomes `tags`, with a step that fails if a blank follows a comma. */
   tags: 6,
   correction: 7,
-  /** This release changes nothing but the version. */
+  /** The argument `pin` becomes `place`, and the team forgets the `upgrade` step. */
   last: 8,
 } as const;
 export const STEPS: readonly number[] = [SINCE.rename, SINCE.minutes, SINCE.tags];
@@ -64,6 +64,9 @@ function release(version: number): AppDefinition {
     },
   });
   const patch = (job: Table, id: string, args: Row): void => job.update(id, args);
+  const pin = has('last')
+    ? edit({ place: z.number().optional() }, (job, id, { place }) => job.update(id, place === undefined ? {} : { pin: place }))
+    : edit({ pin: z.number() }, patch);
   return defineApp({
     name: 'jobs', version, minVersion: has('rename') ? Math.min(version, SINCE.minutes) : undefined,
     tables: {
@@ -84,7 +87,7 @@ function release(version: number): AppDefinition {
           sign(Object(tx), ticket);
         },
       }),
-      ...(has('newMutation') && { pin: edit({ pin: z.number() }, patch) }),
+      ...(has('newMutation') && { pin }),
     }),
   });
 }

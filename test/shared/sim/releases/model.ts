@@ -54,7 +54,10 @@ export function drawEdit(random: Random, version: number, shown: Row, ticket: nu
     case 'title': return setting('retitle', { title: text, ...(isRich && { code: text }) }, needs);
     case 'state': return setting('setState', { state: isRich ? 'dropped' : 'done' }, needs);
     case 'count': return setting('countTags', {}, 1);
-    case 'pin': return setting('pin', { pin: ticket }, SINCE.newMutation);
+    case 'pin': {
+      const edit = setting('pin', { pin: ticket }, SINCE.newMutation);
+      return version < SINCE.last ? edit : { ...edit, args: { place: ticket }, needs: SINCE.last };
+    }
     case 'part': {
       const args = { name: text, ...(isRich && { count: ticket }) };
       return { name: 'addPart', args, needs, meant: (job) => ({ ...job, parts: [args, ...partsOf(job)] }) };

@@ -120,6 +120,7 @@ export class Rollout {
       this.world.trace(`${device.user} calls ${edit.name} of release ${version} for ${space} ${id}: ticket ${ticket}`);
       replica.mutate(edit.name, { id, ticket, ...edit.args }, host.config.clock.now());
       must(!isOutdated || device.isHeedless || device.user === BACKEND, 'an outdated page refuses to write', ticket);
+      if ('pin' in edit.args) excuses.push('mutation-outdated');
       this.#made.push({ ...edit, device, space, id, excuses });
     } catch (error) {
       if (!(error instanceof OxbowError)) throw error;
