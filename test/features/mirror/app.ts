@@ -22,7 +22,7 @@ const outside = mirrored({
 });
 
 export const appOf = (version: number, step?: (order: Order) => Order) => defineApp({
-  name: 'shop', version,
+  name: 'shop', version, minVersion: 1,
   tables: {
     ...coordination.tables, ...outside.tables,
     order: table<Order>()({ key: 'id', migrate: step ? { 2: step } : {} }),

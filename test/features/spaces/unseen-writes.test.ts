@@ -15,7 +15,7 @@ interface Job {
 }
 
 const appOf = (version: number) => defineApp({
-  name: 'jobs', version,
+  name: 'jobs', version, minVersion: 1,
   tables: {
     job: table<Job>()({ key: 'id', migrate: version === 1 ? {} : { 2: (job: Job) => ({ ...job, rank: 0 }) } }),
   },

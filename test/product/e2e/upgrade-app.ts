@@ -48,6 +48,7 @@ const tasks = (version: Version) => table<Task>()({
 const makeApp = (version: Version) => defineApp({
   name: 'tasks',
   version,
+  minVersion: 1,
   tables: { task: tasks(version) },
   mutations: {
     rename,

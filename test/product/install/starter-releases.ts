@@ -43,7 +43,7 @@ export const RELEASES: readonly StarterRelease[] = [
     ],
     refusal: "The field 'job.title' is gone",
     cure: [
-      ['app.ts', 'version: 2,', 'version: 3, minVersion: 3,'],
+      ['app.ts', 'version: 2,', 'version: 3,'],
       ['app.ts', 'const tables =', 'const renamed = ({ title, ...rest }: { title: string }) => ({ ...rest, label: title });\nconst tables ='],
       ['app.ts', 'schema: Job,', 'schema: Job, migrate: { 3: renamed },'],
       ['app.ts', 'add: mutation({', 'add: mutation({ version: 2, upgrade: { 1: renamed },'],

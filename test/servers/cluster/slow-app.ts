@@ -18,7 +18,7 @@ function work(ms: number): void {
 const slowly = (item: Item): Item => (work(item.id % 10 === 0 ? 20 : 0), { ...item, version: item.version + 1 });
 
 export const appOf = (version: number) => defineApp({
-  name: 'slow', version,
+  name: 'slow', version, minVersion: 1,
   tables: { item: table<Item>()({ key: 'id', ...(version > 1 && { migrate: { 2: slowly } }) }) },
   mutations: {
     fill: mutation({

@@ -28,7 +28,7 @@ const own = (steps: readonly Step[] = []) =>
 const outside = mirrored({ products: named(), prices: named() });
 
 export const appOf = (steps: readonly Step[]) => defineApp({
-  name: 'twin', version: steps.length + 1,
+  name: 'twin', version: steps.length + 1, minVersion: 1,
   tables: {
     ...coordination.tables, ...outside.tables,
     customers: own(steps), orders: own(steps), tickets: own(steps), labels: own(),

@@ -149,6 +149,7 @@ function makeApp(version: 1 | 2, hasAccess = false) {
   return defineApp({
     name: 'simulated',
     version,
+    minVersion: 1,
     ...(hasAccess && { access }),
     tables: {
       booking: table<Booking>()({ key: 'id', indexes: { bySlot: ['room', 'hour'] } }),

@@ -7,6 +7,7 @@ import { inspect } from 'node:util';
 import { sameValue, type AppDefinition } from '@oxbow/sdk/internal';
 import { BackupReader, type BackupInput, type Progress } from '../../backup/backup-file.js';
 import { hasFields, type LeftToSchema } from '../../space/running/left-to-schema.js';
+import { minVersionOf } from '../../space/running/migrate.js';
 import { ConstraintTrial } from './constraint-trial.js';
 import { countOf, needsMinVersion, quoted, type Finding } from '../../releases/finding.js';
 import { StoredRows, tryRow, type Misfit, type StoredRow } from './row-trial.js';
@@ -43,7 +44,7 @@ async function tryRows(
   const otherTables = new Set<string>();
   const next = Math.max(released + 1, app.version);
   // Steps that shipped before this version have already met their old pages.
-  const settled = Math.max(Math.min(released, app.version - 1), app.minVersion ?? 1);
+  const settled = Math.max(Math.min(released, app.version - 1), minVersionOf(app));
   let [tried, converted] = [0, 0];
 
   for await (const { records } of backup.chunks()) {

@@ -43,6 +43,6 @@ export function reviewCommit(
   const isUpgraded = version < (config.app.definitions.get(mutation)?.version ?? 1);
   if (!isUpgraded || !hadMigratedRows(body, { space, rows, isHome: true })) return;
   if (!budgets.failures.mayLog(`upgraded ${mutation}`, turn.now)) return;
-  const message = 'An old page has made this call after it received migrated rows. If it misreads them, set `minVersion` in the app.';
+  const message = 'An old page has made this call after it received migrated rows. If it misreads them, raise `minVersion` in the app.';
   outputs.log('warn', 'old-page-wrote', { space, user, mutation, appVersion: app, message });
 }

@@ -202,9 +202,10 @@ describe('a space whose rows were written by an older version of the app', () =>
     const store = notes();
     store.lay([write(wake(store, 1), 6, { id: 'odd', text: 'first' })]);
     store.lay([write(wake(store, 1), 7, { id: 'odder', text: 'first' })]);
-    store.lay(migrate(wake(store, 2), () => undefined));
-    const app = { ...appOf(2), minVersion: 2 };
-    const actor = new SpaceActor(SPACE, { app, code: new AppCode(), limits: LIMITS }, store.stored);
+    const app = { ...appOf(2), minVersion: 1 };
+    const lenient = new SpaceActor(SPACE, { app, code: new AppCode(), limits: LIMITS }, store.stored);
+    store.lay(migrate(lenient, () => undefined));
+    const actor = wake(store, 2);
     const retryOneRow = () => actor.migrate(20, () => undefined, () => true);
     retryOneRow();
     expect([actor.needsMigration, formOf(actor.rows).minVersion]).toEqual([true, undefined]);

@@ -51,9 +51,12 @@ export function isBehind(app: AppDefinition, tables: Reader): boolean {
 export const lastStep = ({ shapes }: AppDefinition): number =>
   Math.max(1, ...[...shapes.values()].flatMap(({ steps }) => [...steps.keys()]));
 
+/** Only the app knows whether old pages can read what a step returns, so by default they can't. */
+export const minVersionOf = (app: AppDefinition): number => app.minVersion ?? lastStep(app);
+
 /** The form of rows of this version. A page that has all their steps cannot misread them. */
 function formFor(app: AppDefinition, version: number): Form {
-  const minVersion = Math.min(app.minVersion ?? 1, lastStep(app), version);
+  const minVersion = Math.min(minVersionOf(app), lastStep(app), version);
   return minVersion > 1 ? { version, minVersion } : { version };
 }
 

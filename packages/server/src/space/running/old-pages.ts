@@ -7,6 +7,7 @@ import {
   formOf, formRowOf, isBuiltIn, keyText, MIGRATION_TABLE, type AppDefinition, type Effect,
   type Reader, type SpaceId, type UpdateBody,
 } from '@oxbow/sdk/internal';
+import { minVersionOf } from './migrate.js';
 
 export const STARTS_KEY = keyText('starts');
 
@@ -52,8 +53,8 @@ export function hadMigratedRows(
 }
 
 export const isBelowMinVersion = (
-  { app = 1, name }: UpdateBody, { minVersion = 1 }: AppDefinition,
-): boolean => app < minVersion && !isBuiltIn(name);
+  { app: version = 1, name }: UpdateBody, app: AppDefinition,
+): boolean => version < app.version && version < minVersionOf(app) && !isBuiltIn(name);
 
 /** For an update below the app's `minVersion`: true if it must be rejected. */
 export function mayHaveMisread(update: UpdateBody, used: UsedSpace): boolean {
