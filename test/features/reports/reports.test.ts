@@ -378,7 +378,7 @@ describe('a report on another server', () => {
   interface Priced { readonly id: string; readonly euros?: number; readonly cents?: number }
   const inCents = ({ euros = 0, ...row }: Priced): Priced => ({ ...row, cents: euros * 100 });
   const shop = (version: number, migrate: Record<number, typeof inCents> = {}) => defineApp({
-    name: 'shop', version,
+    name: 'shop', version, accept: { 3: ['step-removed:price:2'] },
     tables: { price: table<Priced>()({ key: 'id', migrate }) },
     mutations: { put: mutation({ args: unchecked<Priced>(), apply: (tx, row) => tx.price.put(row, { overwrite: true }) }) },
     reports: {

@@ -55,7 +55,7 @@ describe('the past of an app that has migrated its rows', () => {
   type Steps = Record<number, (row: Priced) => Priced>;
 
   const shop = (version: number, price: Steps = {}, fee: Steps = {}) => defineApp({
-    name: 'shop', version,
+    name: 'shop', version, accept: { 3: ['step-removed:price:2'] },
     tables: { price: table<Priced>()({ key: 'id', migrate: price }), fee: table<Priced>()({ key: 'id', migrate: fee }) },
     mutations: {
       put: mutation({ args: unchecked<Priced>(), apply: (tx, row) => void [tx.price.put(row, { overwrite: true }), tx.fee.put(row, { overwrite: true })] }),

@@ -13,15 +13,16 @@ interface Release {
   readonly fields?: object;
   readonly migrate?: Record<number, (row: Row) => Row>;
   readonly minVersion?: number | undefined;
+  readonly accept?: Record<number, string[]>;
   /** The `version` and `upgrade` of `save`. */
   readonly save?: object;
   readonly hasSchema?: boolean;
 }
 
-function release(version: number, { fields = {}, migrate = {}, minVersion, save = {}, hasSchema = true }: Release = {}) {
+function release(version: number, { fields = {}, migrate = {}, minVersion, accept, save = {}, hasSchema = true }: Release = {}) {
   const schema: z.ZodType<AnyJob, AnyJob> = Job.extend(fields);
   return defineApp({
-    name: 'jobs', version, minVersion, tables: { job: table({ schema: hasSchema ? schema : unchecked<AnyJob>(), key: 'id', indexes: { byTitle: ['title'] }, migrate: Object(migrate) }) },
+    name: 'jobs', version, minVersion, accept, tables: { job: table({ schema: hasSchema ? schema : unchecked<AnyJob>(), key: 'id', indexes: { byTitle: ['title'] }, migrate: Object(migrate) }) },
     queries: { first: query({ run: (tx) => tx.job.get('a') }) },
     mutations: {
       save: mutation({ ...save, args: z.array(schema), apply: (tx, jobs) => jobs.forEach((job) => tx.job.put(job, { overwrite: true })) }),
@@ -315,14 +316,14 @@ describe('an old page that has received migrated rows', () => {
   const older = release(1, { fields: { note: z.string().default('') } });
   const renamed = ({ note, ...rest }: Row): Row => ({ ...rest, details: note });
   const newer = (minVersion?: number) => release(2, {
-    minVersion, fields: { details: z.string().default('') }, migrate: { 2: renamed },
+    minVersion, accept: { 2: ['min-version:job:2'] }, fields: { details: z.string().default('') }, migrate: { 2: renamed },
     save: { version: 2, upgrade: { 1: (jobs: Row[]) => jobs.map(renamed) } },
   });
 
   test('must be reloaded, but its earlier work commits', async () => {
     const { stage, first: { replica, team, jobs } } = await startWith(older, [{ id: 'a', note: 'key' }]);
     replica.goOffline();
-    await (await deploy(stage, newer(2))).jobs();
+    await (await deploy(stage, newer())).jobs();
     const unsent = team.mutate.save([{ id: 'b', note: 'ladder' }]);
     const told = [team.health.reloadRequired];
     team.health.subscribe(() => told.push(team.health.reloadRequired));
@@ -333,9 +334,9 @@ describe('an old page that has received migrated rows', () => {
     expect(() => team.mutate.save([{ id: 'a' }])).toThrow(expect.objectContaining({ code: 'app-outdated' }));
   });
 
-  test('writes with a warning in the log, except while a release sets minVersion', async () => {
+  test('writes with a warning in the log, but only while a release has a lower minVersion', async () => {
     const { stage, first: { team, jobs } } = await startWith(older, [{ id: 'a' }]);
-    await stage.restart({ app: newer() });
+    await stage.restart({ app: newer(1) });
     await jobs();
     expect(await resultOf(team.mutate.save([{ id: 'b' }]))).toBe('applied');
     expect(logged(stage, 'old-page-wrote')).toMatchObject([{ mutation: 'save', appVersion: 1 }]);
@@ -343,14 +344,14 @@ describe('an old page that has received migrated rows', () => {
     const misread = team.mutate.save([{ id: 'a' }]);
     await stage.restart({ app: newer(2) });
     expect(await resultOf(misread)).toBe('app-outdated');
-    await stage.restart({ app: newer() });
+    await stage.restart({ app: newer(1) });
     await jobs();
     expect(await resultOf(team.mutate.save([{ id: 'c' }]))).toBe('applied');
   });
 
   test('cannot write to them from another space', async () => {
     const { stage, first: { replica, jobs } } = await startWith(older, [{ id: 'a' }]);
-    await stage.restart({ app: newer() });
+    await stage.restart({ app: newer(1) });
     await jobs();
     await stage.stop();
     const misread = (await replica.open('empty')).mutate.patchIn('team');
@@ -373,14 +374,14 @@ describe('an old page that has received migrated rows', () => {
     }
   });
 
-  test.for([2, undefined])('from a named query must be reloaded only if minVersion says so: %s', async (minVersion) => {
+  test.for([undefined, 2, 1])('from a named query must be reloaded only if minVersion says so: %s', async (minVersion) => {
     const { stage } = await startWith(older, [{ id: 'a', note: 'key' }]);
     await stage.restart({ app: newer(minVersion) });
     const replica = await stage.device('ben', { app: older });
     const home = await replica.open('empty');
     expect(home.health.reloadRequired).toBe(false);
     expect(await fetchQuery(replica, 'first', { spaces: ['team'] })).toMatchObject({ value: { id: 'a', details: 'key' } });
-    expect(home.health.reloadRequired).toBe(minVersion === 2);
+    expect(home.health.reloadRequired).toBe(minVersion !== 1);
   });
 });
 

@@ -27,14 +27,26 @@ test('a safe change must be recorded, and an unsafe one is recorded only by forc
 
 test('a named finding can be accepted without accepting the others', async () => {
   const { edit, check } = checkedProject();
-  edit({ tables: "tag: table({ schema: Note, key: 'id' })" });
+  edit({ names: ['add', 'copy'] });
   await check('--update');
   edit({ fields: 'due: z.number()' });
-  expect(await check('--update', '--accept', 'table-removed:tags')).toEqual(ends(1, /no finding has that name.*'table-removed:tag'/));
-  expect(await check('--update', '--accept', 'table-removed:tag')).toEqual(ends(1, /Name: field-required:note.due\n.*Accepted: The table 'tag' is gone.*Found 1 problem/s));
+  expect(await check('--update', '--accept', 'mutation-removed:cpy')).toEqual(ends(1, /no finding has that name.*'mutation-removed:copy'/));
+  expect(await check('--update', '--accept', 'mutation-removed:copy')).toEqual(ends(1, /Name: field-required:note.due\n.*Accepted: The mutation 'copy' is gone.*Found 1 problem/s));
   edit({});
-  expect(await check('--accept', 'table-removed:tag')).toEqual(ends(1, "lacks the changes to the table 'tag'"));
-  expect(await check('--update', '--accept', 'table-removed:tag')).toEqual(ends(0, 'Recorded'));
+  expect(await check('--accept', 'mutation-removed:copy')).toEqual(ends(1, "lacks the changes to the mutation 'copy'"));
+  expect(await check('--update', '--accept', 'mutation-removed:copy')).toEqual(ends(0, 'Recorded'));
+});
+
+test('a finding that the server would refuse is accepted in the app, where the server sees it', async () => {
+  const { edit, check } = checkedProject();
+  const options = "accept: { 2: ['table-removed:tag'] },";
+  edit({ tables: "tag: table({ schema: Note, key: 'id' })" });
+  await check('--update');
+  edit({});
+  expect(await check('--update', '--accept', 'table-removed:tag')).toEqual(ends(1, /server would still refuse.*`version` to 2.*`accept: \{ 2: \['table-removed:tag'] \}`/));
+  edit({ version: 2, options });
+  expect(await check('--update')).toEqual(ends(0, /Accepted: The table 'tag' is gone.*Recorded/s));
+  expect(await check()).toEqual(ends(0, 'matches'));
 });
 
 test('an app that throws while it loads is refused with the file and line', async () => {
@@ -115,7 +127,7 @@ test('a backup reveals the rows that a refinement or a step rejects, and nothing
   expect(await check('--from', backup)).toEqual(ends(1, "transforms 'text' into a value that it refuses"));
   edit({ version: 2, fields: 'initial: z.string()', table: 'migrate: { 2: (row) => ({ ...row, initial: row.text[0].trim() }) }' });
   expect(await check('--from', backup, '--update')).toEqual(ends(1, /^1 row .* fail to migrate:\n.*'n9'.*Found 1 problem/s));
-  edit({ version: 2, table: 'migrate: { 2: (row) => ({ ...row, text: btoa(row.text) }) }' });
+  edit({ version: 2, options: 'minVersion: 1,', table: 'migrate: { 2: (row) => ({ ...row, text: btoa(row.text) }) }' });
   expect(await check('--from', backup)).toEqual(ends(1, "stored values of 'note.text', but `minVersion` is below 2"));
   edit({ version: 2, fields: 'due: z.number().default(0)', table: 'migrate: { 2: (row) => row }' });
   expect(await check('--from', backup)).toEqual(ends(1, /step 2 of the table 'note' relies on the schema to fill in or change 'note.due'.*Found 1 problem/s));

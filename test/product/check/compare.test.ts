@@ -27,7 +27,7 @@ describe('the comparison', () => {
 
   test.each<[string, Edit, Edit]>([
     ["app's version went down", RAISED, {}],
-    ['`minVersion` went down', { app: { minVersion: 2 } }, {}],
+    ['`minVersion` went down', {}, { app: { minVersion: 1 } }],
     ["mutation 'save' went down", UPGRADE, RAISED],
     ['no `upgrade` from version 1', UPGRADE, { ...RAISED, mutation: { version: 2 } }],
     ['version 3 is already released', RAISED, STEP],

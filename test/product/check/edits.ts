@@ -27,7 +27,7 @@ export type Library = Record<Field, unknown> & { object(fields: object): Standar
 type Fields = Readonly<Record<string, Field | null>>;
 
 export interface Edit {
-  readonly app?: { readonly name?: string; readonly version?: number; readonly minVersion?: number };
+  readonly app?: Partial<Pick<AppDefinition, 'name' | 'version' | 'minVersion' | 'accept'>>;
   readonly row?: Fields;
   readonly args?: Fields;
   readonly tableName?: string;
@@ -61,7 +61,8 @@ export const uncheckedBetween = (was: AppDefinition, is: AppDefinition): readonl
 export const RAISED = { app: { version: 3 } };
 export const STEP = { ...RAISED, table: { migrate: { 2: keep, 3: keep } } };
 export const UPGRADE = { ...RAISED, mutation: { version: 2, upgrade: { 1: keep } } };
-const RENAMED: Fields = { note: null, details: 'optional' };
+export const LOW_MIN_VERSION = { app: { version: 3, minVersion: 2 } };
+export const RENAMED: Fields = { note: null, details: 'optional' };
 
 const UNSAFE: readonly (readonly [string, Edit, ...problems: string[]])[] = [
   ['a required field', { row: { by: 'text' } }, "'job.by' is now required"],
@@ -76,18 +77,18 @@ const UNSAFE: readonly (readonly [string, Edit, ...problems: string[]])[] = [
   ['a required argument', { ...RAISED, args: { by: 'text' } }, "'by' of the mutation 'save' is now required"],
   ['an optional argument in the same version', { args: { by: 'optional' } }, "'by' of the mutation 'save' is new, but"],
   ['a missing upgrade', { ...RAISED, mutation: { version: 2 } }, "'save' has no `upgrade` from version 1"],
-  ['a removed step', { table: { migrate: {} } }, "step 2 of the table 'job' is gone"],
+  ['a removed step', { table: { migrate: {} }, app: { minVersion: 2 } }, "step 2 of the table 'job' is gone"],
   ['a new mutation in the same version', { mutationNames: ['save', 'close'] }, "'close' is new, but"],
   ['a date that becomes a string', { row: { due: 'text' } }, "'job.due' changed from Date to string"],
   ['a tighter limit before a transform', { row: { title: 'transformed80' } }, 'maxLength 80'],
   ['a renamed optional argument', { ...RAISED, args: RENAMED }, "'note' of the mutation 'save' is gone"],
   ['an upgrade in the same version', { ...UPGRADE, app: {} }, "'save' has a new version, but"],
-  ['a rename without minVersion', { ...STEP, row: RENAMED }, "changes 'job.note', but `minVersion` is below 3"],
-  ['a step and an upgrade without minVersion', { ...STEP, ...UPGRADE }, "of 'save', but `minVersion` is below 3"],
+  ['a rename with a low minVersion', { ...STEP, ...LOW_MIN_VERSION, row: RENAMED }, "changes 'job.note', but `minVersion` is below 3"],
+  ['a step and an upgrade with a low minVersion', { ...STEP, ...UPGRADE, ...LOW_MIN_VERSION }, "of 'save', but `minVersion` is below 3"],
   ['a renamed app', { app: { name: 'tasks' } }, "from 'jobs' to 'tasks'"],
 ];
 
-const SAFE: Readonly<Record<string, Edit>> = {
+export const SAFE: Readonly<Record<string, Edit>> = {
   'an unchanged app': {},
   'an index': { table: { indexes: { byTitle: ['title'] } } },
   'an optional field': { row: { by: 'optional' } },
@@ -99,7 +100,7 @@ const SAFE: Readonly<Record<string, Edit>> = {
   'a field with its step': { ...STEP, row: { by: 'text' } },
   'an argument with its upgrade': { ...UPGRADE, args: { by: 'text' } },
   'an argument with a default': { ...RAISED, args: { by: 'withDefault' } },
-  'a rename with minVersion': { ...STEP, ...UPGRADE, app: { version: 3, minVersion: 3 }, row: RENAMED, args: RENAMED },
+  'a rename with both steps': { ...STEP, ...UPGRADE, row: RENAMED, args: RENAMED },
 };
 
 export function testEdits(library: Library): void {

@@ -13,6 +13,8 @@ const random = randomFor('project');
 
 interface AppParts {
   readonly version?: number;
+  /** More options of the app. */
+  readonly options?: string;
   /** More fields of the schema of a note. */
   readonly fields?: string;
   /** More options of the table of notes. */
@@ -23,7 +25,7 @@ interface AppParts {
 }
 
 export const appSource = (
-  { version = 1, fields = '', table = '', tables = '', names = ['add'] }: AppParts = {},
+  { version = 1, options = '', fields = '', table = '', tables = '', names = ['add'] }: AppParts = {},
 ): string => `import { defineApp, mutation, table } from '@oxbow/sdk';
 import { query } from '@oxbow/sdk/queries';
 import { z } from 'zod';
@@ -35,7 +37,7 @@ const write = () => mutation({
   apply: (tx, { id }: { id: string }) => tx.note.put({ id, text: mark }),
 });
 export default defineApp({
-  name: 'notes', version: ${version}, files: {},
+  name: 'notes', version: ${version}, files: {}, ${options}
   tables: { note: table({ schema: Note, key: 'id', ${table} }), ${tables} },
   mutations: { ${names.map((name) => `${name}: write()`).join(', ')} },
   queries: { mark: query({ description: 'The mark.', run: () => [mark] }) },

@@ -10,6 +10,8 @@ const SOURCES = {
   'slow-app': 'slow-app.ts',
   'tally-app': '../keep/tally-app.ts',
   'cards-server': '../../features/spaces/cards-server.ts',
+  'cards-safe-release': '../../features/spaces/cards-safe-release.ts',
+  'cards-unsafe-release': '../../features/spaces/cards-unsafe-release.ts',
   'workspace-app': '../../features/spaces/workspace-app.ts',
   'ledger-app': '../../features/reports/ledger-app.ts',
   'booking-app': '../../product/released/app.ts',

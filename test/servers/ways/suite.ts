@@ -31,6 +31,7 @@ import { queries } from './topics/queries.js';
 import { quotas } from './topics/quotas.js';
 import { readers } from './topics/readers.js';
 import { reauthorize } from './topics/reauthorize.js';
+import { releases } from './topics/releases.js';
 import { reports } from './topics/reports.js';
 import { rewind } from './topics/rewind.js';
 import { rules } from './topics/rules.js';
@@ -43,6 +44,7 @@ const topics = {
   metrics, order, transactions, rules, quotas, access, listing, reauthorize, past, peers, erasure,
   import: importing, presence, jobs, changeFeed, reports, files: filesInRows, rewind, runaway, keep,
   queries, offline, calls, bytes, compaction, damage, backups, spaceLog, constraints, readers,
+  releases,
 };
 /**
  * These run the same code on every kind of server, once the request has reached the space's leader.

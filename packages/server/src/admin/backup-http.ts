@@ -1,6 +1,6 @@
 /**
  * Sends a backup of a running server over HTTP. Its length is not known in advance, so HTTP cannot
- * show that the file is complete. Only the last line of the file shows it. So the receiver must
+ * show that the file is complete. Only the end of the file shows it. So the receiver must
  * read the saved file back. If the state cannot be read, the status was sent long ago, so the
  * reason follows in a trailer.
  */
@@ -9,7 +9,7 @@ import { pipeline } from 'node:stream/promises';
 import { OxbowError } from '@oxbow/sdk/internal';
 import { socketLimits } from '../clients/limits.js';
 import type { StateExport } from '../snapshots/state-transfer.js';
-import { backupBytes, type BackupTaking } from '../backup/backup-file.js';
+import { backupBytes, type BackupContext } from '../backup/backup-file.js';
 
 /** The trailer with `code` and `message` of an error, as JSON that is encoded like a URL. */
 export const ERROR_TRAILER = 'oxbow-error';
@@ -20,7 +20,7 @@ export const ERROR_TRAILER = 'oxbow-error';
  * receiver stops reading. Returns the error if the snapshot could not be read.
  */
 export async function answerBackup(
-  response: ServerResponse, snapshot: StateExport, taking: BackupTaking,
+  response: ServerResponse, snapshot: StateExport, taking: BackupContext,
   unreadMs = socketLimits.unreadMs,
 ): Promise<OxbowError | undefined> {
   response.setTimeout(unreadMs, () => response.destroy());
@@ -45,7 +45,7 @@ export async function answerBackup(
   try {
     await pipeline(bytes(), response);
   } catch (error) {
-    // The client has left, or reading failed. Cut the response: the missing last line shows that
+    // The client has left, or reading failed. Cut the response: the missing end shows that
     // the backup is incomplete.
     response.destroy(error instanceof Error ? error : undefined);
   }

@@ -24,6 +24,7 @@ import { belongToNobody } from '../drivers/disk/app-note.js';
 import { lockData, type DataLock } from '../drivers/disk/data-lock.js';
 import { belongToNoCluster } from '../drivers/disk/member-note.js';
 import { dataOfProcess, otherProcesses } from '../drivers/disk/process-data.js';
+import { RELEASE_NOTE, releaseNoteIn } from '../drivers/disk/release-note.js';
 import { hasState } from '../store/lmdb/lmdb-environment.js';
 import { endedCleanly } from '../store/lmdb/running-note.js';
 import { openLmdbStore, partitionsIn, StateFile } from '../store/lmdb/state-file.js';
@@ -73,9 +74,11 @@ export async function backupData(
   if (!hasState(state)) throw noState(data);
   const lock = await lockAll(data);
   const { past } = options;
-  const save: Save = (snapshot, caution) => saveBackup(
-    backupBytes(snapshot, { takenAt, caution, atUs: past?.atUs }), to, backupName(takenAt),
-    options);
+  const save: Save = (snapshot, caution) => {
+    const release = releaseNoteIn(data).read();
+    const bytes = backupBytes(snapshot, { takenAt, caution, atUs: past?.atUs, release });
+    return saveBackup(bytes, to, backupName(takenAt), options);
+  };
   try {
     return { ...await backupWhole(data, save, past), lost: [] };
   } catch (error) {
@@ -370,6 +373,11 @@ export async function restoreData(
       // moved away.
       belongToNobody(data);
       belongToNoCluster(data);
+      if (backup.release === undefined) releaseNoteIn(data).remove();
+      else {
+        releaseNoteIn(data).write(backup.release);
+        give(owner, [join(data, RELEASE_NOTE)]);
+      }
       give(owner, [folder, ...fs.readdirSync(folder).map((name) => join(folder, name))]);
       renameOver(folder, join(data, 'state'));
       syncFolder(data);

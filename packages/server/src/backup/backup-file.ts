@@ -1,7 +1,8 @@
 /**
  * The format of a backup file. The first line describes the backup. Then come the records of the
- * server's state in chunks, each after its length and CRC-32. The last line has the SHA-256 of all
- * records (the digest).
+ * server's state in chunks, each after its length and CRC-32. Another line has the SHA-256 of all
+ * records (the digest). If that line has `hasRelease`, one more chunk follows, which describes the
+ * release that has served the data. A reader that stops at the line still gets every record.
  *
  * The file is written under a temporary name, read back and checked, and only then renamed. So a
  * file with the final name is a complete backup. The whole file may be compressed with gzip.
@@ -13,7 +14,8 @@ import type { Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { crc32, createGzip } from 'node:zlib';
 import { ensureFolder, removePath } from '@oxbow/sdk/internal/disk';
-import { OxbowError } from '@oxbow/sdk/internal';
+import { fieldsIn, OxbowError, parseJson } from '@oxbow/sdk/internal';
+import type { ReleaseNote } from '../drivers/disk/release-note.js';
 import type { StateChunk, StateExport } from '../snapshots/state-transfer.js';
 import {
   decodeRecords, type Refusal, type TravellingRecord,
@@ -37,6 +39,11 @@ export interface BackupTaking {
   readonly caution?: string | undefined;
   /** The moment that the backup shows, in microseconds since 1970. Undefined: the present. */
   readonly atUs?: number | undefined;
+}
+
+export interface BackupContext extends BackupTaking {
+  /** The present release. A backup of the past leaves it out, because its rows may be older. */
+  readonly release?: ReleaseNote | undefined;
 }
 
 export interface BackupHead extends BackupTaking {
@@ -94,7 +101,7 @@ const FRAME_HEAD_BYTES = 8;
  * end. Errors: `store-damaged`.
  */
 export async function* backupBytes(
-  snapshot: StateExport, taking: BackupTaking,
+  snapshot: StateExport, { release, ...taking }: BackupContext,
 ): AsyncGenerator<Uint8Array> {
   try {
     const { slot, cluster } = snapshot.head;
@@ -108,8 +115,7 @@ export async function* backupBytes(
       if (chunk.bytes.length > 0) yield frameHead(chunk.bytes);
       yield chunk.bytes;
     } while (cursor !== undefined);
-    yield Buffer.alloc(FRAME_HEAD_BYTES);
-    yield line({ digest: hash.digest('hex') });
+    yield endOf(hash.digest('hex'), taking.atUs === undefined ? release : undefined);
   } finally {
     snapshot.close();
   }
@@ -152,7 +158,7 @@ async function isOurs(partial: string): Promise<boolean> {
 
 /**
  * A stream cannot be read back, so the backup is checked on its way. If it is bad, the stream does
- * not get its last line.
+ * not get its end.
  */
 async function pipeBackup(
   bytes: AsyncIterable<Uint8Array>, to: Writable, options: SaveOptions,
@@ -210,6 +216,7 @@ export class BackupReader {
   #spaces = 0;
   #bytes = 0;
   #digest = '';
+  #release: ReleaseNote | undefined;
 
   /** Errors: `bad-snapshot`, `backup-failed`. */
   static async open(from: BackupInput, progress?: Progress): Promise<BackupReader> {
@@ -249,25 +256,26 @@ export class BackupReader {
     let last: Buffer | undefined;
     try {
       for (;;) {
-        const frame = await input.read(FRAME_HEAD_BYTES);
-        const size = frame.readUInt32BE(0);
-        if (size === 0) break;
-        if (size > CHUNK_BYTES_MAX) throw input.bad('a chunk has an impossible size');
-        const bytes = await input.read(size);
-        if (crc32(bytes) !== frame.readUInt32BE(4)) throw input.bad('a chunk is damaged');
+        const bytes = await input.chunk();
+        if (bytes === undefined) break;
         const records = decodeRecords(bytes, last, input.bad);
         last = records.at(-1)?.key ?? last;
         hash.update(bytes);
         this.#records += records.length;
         this.#spaces += records.filter(({ key }) => isSpaceKey(key)).length;
-        this.#bytes += size;
+        this.#bytes += bytes.length;
         this.#contents.take(records);
         yield { bytes, records };
       }
       this.#digest = hash.digest('hex');
-      // A line is looked for in more bytes than are left. So gzip has checked its own end, too.
-      const { digest } = await input.line();
+      const { digest, hasRelease } = await input.line();
       if (digest !== this.#digest) throw input.bad('its digest does not match');
+      if (hasRelease === true) {
+        const bytes = await input.chunk();
+        if (bytes === undefined) throw input.bad('a chunk is damaged');
+        this.#release = fieldsIn(parseJson(bytes.toString()));
+      }
+      await input.reachEnd();
     } finally {
       await this.close();
     }
@@ -278,11 +286,15 @@ export class BackupReader {
     try {
       yield headLine(this.head);
       for await (const { bytes } of this.chunks()) yield* [frameHead(bytes), bytes];
-      yield Buffer.alloc(FRAME_HEAD_BYTES);
-      yield line({ digest: this.#digest });
+      yield endOf(this.#digest, this.#release);
     } finally {
       await this.close();
     }
+  }
+
+  /** Known only after the last chunk. Undefined if the backup doesn't describe its release. */
+  get release(): ReleaseNote | undefined {
+    return this.#release;
   }
 
   /** Describes the chunks that were read. The digest is known only after the last one. */
@@ -316,6 +328,22 @@ class Input {
     const bytes = await this.#explained(this.#reader.read(size));
     if (bytes.length < size) throw this.bad('its end is missing');
     return bytes;
+  }
+
+  /** Returns undefined for the empty chunk that ends the records. */
+  async chunk(): Promise<Buffer | undefined> {
+    const frame = await this.read(FRAME_HEAD_BYTES);
+    const size = frame.readUInt32BE(0);
+    if (size === 0) return undefined;
+    if (size > CHUNK_BYTES_MAX) throw this.bad('a chunk has an impossible size');
+    const bytes = await this.read(size);
+    if (crc32(bytes) !== frame.readUInt32BE(4)) throw this.bad('a chunk is damaged');
+    return bytes;
+  }
+
+  /** Asks for more bytes than are left, so that gzip checks its own end, too. */
+  async reachEnd(): Promise<void> {
+    await this.#explained(this.#reader.read(LINE_BYTES_MAX));
   }
 
   async line(): Promise<Readonly<Record<string, unknown>>> {
@@ -392,6 +420,13 @@ function frameHead(bytes: Uint8Array): Buffer {
 
 const headLine = ({ slot, cluster, takenAt, caution, atUs }: BackupHead): Buffer =>
   line({ oxbow: 'backup', version: VERSION, slot, cluster, takenAt, caution, atUs });
+
+function endOf(digest: string, release: ReleaseNote | undefined): Buffer {
+  const emptyChunk = Buffer.alloc(FRAME_HEAD_BYTES);
+  if (release === undefined) return Buffer.concat([emptyChunk, line({ digest })]);
+  const bytes = line(release);
+  return Buffer.concat([emptyChunk, line({ digest, hasRelease: true }), frameHead(bytes), bytes]);
+}
 
 const line = (fields: object): Buffer => Buffer.from(`${JSON.stringify(fields)}\n`);
 

@@ -15,7 +15,7 @@ import { tryBackup, type BackupTrial } from './check/backup-trial.js';
 import { compareReleases } from '../releases/compare.js';
 import { countOf, findingText, nameOf, quoted, type Finding } from '../releases/finding.js';
 import { readRelease, RELEASE_FILE, unrecordedParts, writeRelease } from '../releases/release-file.js';
-import { describeRelease } from '../releases/release.js';
+import { describeRelease, howToAccept, isAccepted } from '../releases/release.js';
 
 export interface CheckFlags {
   readonly update?: boolean;
@@ -37,7 +37,11 @@ export async function check(module: string, flags: CheckFlags): Promise<void> {
   const trial = from === undefined ? undefined : await tryRows(app, last.version, from);
   const all = [...compareReleases(last, release, trial !== undefined), ...trial?.findings ?? []];
   mustBeFound(accept, all);
-  const findings = all.filter((finding) => !accept.includes(nameOf(finding)));
+  const open = all.filter((finding) => !isAccepted(finding, last, release));
+  const harmful = open.filter(({ harmsData }) => harmsData);
+  const misplaced = harmful.filter((finding) => accept.includes(nameOf(finding)));
+  if (misplaced.length > 0) throw onlyInApp(misplaced, howToAccept(misplaced, last, release));
+  const findings = open.filter((finding) => !accept.includes(nameOf(finding)));
   const unrecorded = recorded ? unrecordedParts(recorded, release) : [];
   const unchecked = [...gaps, ...uncheckedChanges(last, release), ...trial?.gaps ?? []];
 
@@ -46,8 +50,11 @@ export async function check(module: string, flags: CheckFlags): Promise<void> {
   if (unchecked.length > 0) say(`Not checked:\n${unchecked.map((gap) => `  - ${gap}\n`).join('')}`);
   if (trial) say(trial.summary);
   if (findings.length > 0 && !force) {
+    const cure = harmful.length > 0
+      ? `A server with data would refuse it. ${howToAccept(harmful, last, release)}`
+      : 'To take the risk of one finding, add --accept and its name.';
     return refuse(`Found ${countOf(findings.length, 'problem')}, so this release is not safe to ship. ` +
-      'To take the risk of one finding, add --accept and its name. If nobody uses the app yet, add --update --force.');
+      `${cure} If nobody uses the app yet, add --update --force.`);
   }
 
   if (findings.length === 0 && unrecorded.length > 0) {
@@ -75,6 +82,11 @@ function mustBeFound(accepted: readonly string[], findings: readonly Finding[]):
   const cure = names.size === 0 ? 'There are no findings, so leave --accept out.' : `The findings are ${quoted(names)}.`;
   throw new OxbowError('config-invalid', `Cannot accept ${quoted(unknown)}, because no finding has that name. ${cure}`);
 }
+
+const onlyInApp = (findings: readonly Finding[], cure: string): OxbowError => new OxbowError(
+  'config-invalid',
+  `Cannot accept ${quoted(new Set(findings.map(nameOf)))} with --accept, because your server would still refuse the release. ${cure}`,
+);
 
 function tryRows(app: AppDefinition, released: number, from: string): Promise<BackupTrial> {
   if (statSync(from, { throwIfNoEntry: false })?.isDirectory()) {

@@ -109,7 +109,7 @@ function checkCommand(): Command {
     .description('Checks that a release of an app is safe to ship, by comparing it with oxbow-app.json in the current folder.')
     .argument('<app>', 'module that exports what defineApp returned; it may be TypeScript')
     .option('--update', 'writes oxbow-app.json, if the change is safe')
-    .option('--accept <names...>', 'lets the findings with these names pass')
+    .option('--accept <names...>', 'lets the findings with these names pass, unless a server would refuse them')
     .option('--force', 'with --update, writes it despite all findings')
     .option('--from <file>', 'also tries the steps and schemas on the rows of this backup; - for standard input')
     .action(async (app: string, flags: CheckFlags) => (await import('./check.js')).check(app, flags));

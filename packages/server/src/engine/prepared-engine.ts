@@ -5,6 +5,7 @@
  */
 import type { NodeLimits } from '../clients/limits.js';
 import type { Advice } from '../cluster/outputs.js';
+import type { ReleaseNote } from '../drivers/disk/release-note.js';
 import type { DataPlace } from '../drivers/files/generation-places.js';
 import type { ListeningNodeLinks } from '../drivers/node-links/node-links.js';
 import type { DiskLevel } from '../drivers/process/disk-room.js';
@@ -24,6 +25,11 @@ export interface EngineContext {
   /** The name of the app. */
   readonly app: string;
   readonly version: string;
+  /**
+   * Call this with what `recordRelease` has stored, before anything changes the data. Errors:
+   * `release-unsafe`.
+   */
+  readonly mustFollow: (note: ReleaseNote | undefined) => void;
   readonly limits: NodeLimits;
   /** True if `limits.historyMs` is 0 by the operator's word, and not by default. */
   readonly endsPast?: boolean;
@@ -108,6 +114,8 @@ export interface PreparedEngine {
    * function once. Call `connect` again for a new engine after `Repair`.
    */
   connect(port: ClientPort): Promise<(host: EngineHost) => Engine>;
+  /** Stores the description of the release that has started. Call it after `connect`. */
+  recordRelease(note: ReleaseNote): Promise<void>;
   /** Why `connect` is waiting. */
   readonly obstacle: Advice | undefined;
   /** Undefined: the server runs alone, or is not connected yet. */

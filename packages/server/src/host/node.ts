@@ -13,6 +13,7 @@ import { allDone } from '../clients/all-done.js';
 import type { NodeLimits } from '../clients/limits.js';
 import { EVERYBODY } from '../clients/renewal.js';
 import type { ServerLink, ServerLinkEvents } from '../drivers/client-links/server-link.js';
+import type { ReleaseNote } from '../drivers/disk/release-note.js';
 import type { Gauges } from '../drivers/process/metric-list.js';
 import {
   SYSTEM_GROUP, type Engine, type EngineHost, type OpenGroup, type ServingEngine,
@@ -56,6 +57,8 @@ export interface NodeParts extends Pick<
   /** The stored end of a recovery's waiting period, and how to store the next one. */
   readonly recoveryEnd?: RecoveryEnd | undefined;
   readonly saveRecoveryEnd?: SaveRecoveryEnd | undefined;
+  /** See `ReleaseGuard.note`. */
+  readonly releaseNote?: (() => ReleaseNote | undefined) | undefined;
   /** Makes the node's state files smaller. Undefined if its engine has none. */
   readonly rewrite?: Rewrite | undefined;
   /** Undefined: the node has no place for files. */
@@ -221,6 +224,14 @@ export class Node<E extends ServingEngine = Engine> {
       done);
   }
 
+  /** Asks the other nodes which releases of the app they run. Some may not answer. */
+  releasesOfOthers(done: (notes: readonly ReleaseNote[]) => void): void {
+    allDone<string, ReleaseNote | undefined>(
+      this.engine.nodes?.filter((node) => node !== this.#parts.name) ?? [],
+      (node, next) => this.#questions.ask(node, { what: 'release' }, next),
+      (notes) => done(notes.filter((note) => note !== undefined)));
+  }
+
   /** Asks all nodes how far the recovery of this history has come. */
   recovery(
     command: FieldsOf<'recovery'>, done: (status: RecoveryStatus, unanswered: string[]) => void,
@@ -266,6 +277,7 @@ export class Node<E extends ServingEngine = Engine> {
       'recovery': (command, done) => this.#recoveryHere(command, done),
       'compact': (command, done) => done(this.compaction?.answer(command)),
       'damage': (_, done) => done(this.damage),
+      'release': (_, done) => done(this.#parts.releaseNote?.()),
       'reauthorize': ({ user }, done) => reauthorize(user, done),
       'reauthorize-all': (_, done) => reauthorize(EVERYBODY, done),
     };

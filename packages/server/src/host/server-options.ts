@@ -186,8 +186,8 @@ export interface OxbowServer {
    * database is unreachable, and rejects if the database refuses the server.
    *
    * Errors: `data-in-use`, `data-other-app`, `data-unavailable`, `store-newer`, `store-damaged`,
-   * `log-damaged`, `port-in-use`, `listen-failed`, `config-invalid`, and `server-stopping` if you
-   * call `close` before the server is ready.
+   * `log-damaged`, `port-in-use`, `listen-failed`, `config-invalid`, `release-unsafe`, and
+   * `server-stopping` if you call `close` before the server is ready.
    */
   listen(): Promise<{ readonly url: string }>;
   /** The address on which the server listens. Undefined before `listen` and after `close`. */

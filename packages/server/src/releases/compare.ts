@@ -6,8 +6,8 @@
 import { addStep, needsMinVersion, quoted, type Finding } from './finding.js';
 import { narrowings, type Narrowing } from './narrowings.js';
 import {
-  FUNCTION, inMutation, inTable, type Release, type ReleasedMutation, type ReleasedPart,
-  type ReleasedTable,
+  FUNCTION, inMutation, inTable, nextVersion, type Release, type ReleasedMutation,
+  type ReleasedPart, type ReleasedTable,
 } from './release.js';
 
 /** `areRowsTried`: the app is also tried on a backup, which shows the rows that break a rule. */
@@ -73,6 +73,7 @@ function* tableFindings(
       problem: `The table '${name}' is gone.`,
       harm: 'Users would no longer see its rows, and a table with a new name starts empty.',
       cure: 'Keep the table until you have copied its rows or no longer need them.',
+      harmsData: true,
     };
   }
   if (table.key !== old.key) {
@@ -81,6 +82,7 @@ function* tableFindings(
       problem: `The key of the table '${name}' changed from '${old.key}' to '${table.key}'.`,
       harm: 'Existing rows stay under their old keys, so users could no longer find or edit them.',
       cure: `Keep \`key: '${old.key}'\` and add an index, or copy the rows to a new table.`,
+      harmsData: true,
     };
   }
   for (const step of old.steps.filter((one) => !table.steps.includes(one))) {
@@ -89,6 +91,7 @@ function* tableFindings(
       problem: `The \`migrate\` step ${step} of the table '${name}' is gone.`,
       harm: 'Users whose space, device or backup still has older rows would get them unconverted.',
       cure: 'Put the step back. Released steps stay in the app for good.',
+      harmsData: true,
     };
   }
   for (const step of table.steps.filter((one) => one <= was.version && !old.steps.includes(one))) {
@@ -97,16 +100,18 @@ function* tableFindings(
       problem: `The \`migrate\` step ${step} of the table '${name}' is new, but version ${step} is already released.`,
       harm: 'Users whose spaces have reached that version would never get their rows converted.',
       cure: `Give the step the number ${next}, and the app \`version: ${next}\`.`,
+      harmsData: true,
     };
   }
   if (table.steps.some((step) => !old.steps.includes(step))) return;
-  for (const { path, kind, text } of between(old, table)) {
-    const alternative = kind === 'required' ? 'Or make the field optional.' : `Also set \`minVersion: ${next}\`.`;
+  for (const { path, kind, text, isRule = false } of between(old, table)) {
+    const alternative = kind === 'required' ? ' Or make the field optional.' : '';
     yield {
       name: `field-${kind}:${name}${path}`,
       problem: `${inTable(name, path)} ${text}.`,
       harm: HARM_TO_ROWS[kind],
-      cure: `${addStep(name, is.version, next)} ${alternative}`,
+      cure: addStep(name, is.version, next) + alternative,
+      harmsData: !isRule,
     };
   }
 }
@@ -165,11 +170,15 @@ function* mutationFindings(
   if (mutation.version > old.version) return;
   const raise = is.version > was.version ? '' : `, and raise the app's \`version\` to ${was.version + 1}`;
   for (const { path, kind, text } of between(old, mutation)) {
+    // Only the app's version tells the server that a call is from an older release.
+    const isLost = kind === 'removed' && is.version <= was.version;
+    const code = kind === 'removed' ? 'mutation-outdated' : 'args-invalid';
     yield {
       name: `argument-${kind}:${name}${path}`,
       problem: `${inMutation(name, path)} ${text}.`,
-      harm: unsentCalls(kind === 'removed' ? 'lose the value that they entered' : 'have their calls rejected with `args-invalid`'),
+      harm: unsentCalls(isLost ? 'lose the value that they entered' : `have their calls rejected with \`${code}\``),
       cure: `Give the mutation \`version: ${old.version + 1}\` and \`upgrade: { ${old.version}: (args) => … }\`${raise}.`,
+      harmsData: isLost,
     };
   }
 }
@@ -181,10 +190,17 @@ function* misreadRows(was: Release, is: Release): Generator<Finding> {
   for (const [name, table] of is.tables) {
     const [old, step] = [was.tables.get(name), Math.max(...table.steps)];
     if (old === undefined || step <= Math.max(was.version, is.minVersion)) continue;
-    const fields = between(old, table).filter(({ kind }) => kind !== 'required').map(({ path }) => name + path);
+    const changes = between(old, table).filter(({ kind }) => kind !== 'required');
+    const fields = new Set(changes.map(({ path }) => name + path));
     const subject = `The \`migrate\` step ${step} of the table '${name}'`;
-    if (fields.length > 0) yield needsMinVersion(name, `${subject} removes or changes ${quoted(new Set(fields))}`, step);
-    else if (upgraded) yield needsMinVersion(name, `${subject} comes with a new \`upgrade\` of '${upgraded}'`, step);
+    if (fields.size > 0) {
+      // A backup may be several releases old, and an earlier step may have made the changes.
+      const isCovered = table.steps.some((one) => one > was.version && one <= is.minVersion);
+      const harmsData = !isCovered && changes.some(({ isRule }) => !isRule);
+      yield { ...needsMinVersion(name, `${subject} removes or changes ${quoted(fields)}`, step), harmsData };
+    } else if (upgraded) {
+      yield needsMinVersion(name, `${subject} comes with a new \`upgrade\` of '${upgraded}'`, step);
+    }
   }
 }
 
@@ -201,10 +217,6 @@ export function newCalls(was: Release, is: Release): readonly { name: string; ch
       ({ name, change: `${inMutation(name, path)} ${kind === 'removed' ? 'is new' : 'accepts more than before'}` }));
   });
 }
-
-/** The lowest version that a new step can have. */
-const nextVersion = (was: Release, is: Release): number =>
-  Math.max(was.version + 1, is.version);
 
 export const between = (was: ReleasedPart, is: ReleasedPart): readonly Narrowing[] =>
   (typeof was.schema === 'string' || typeof is.schema === 'string' ? [] : narrowings(was.schema, is.schema));

@@ -1,7 +1,7 @@
-/** A reason not to ship a release, as `oxbow check` and the dev server print it. */
+/** A reason not to ship a release, as `oxbow check` and the servers print it. */
 
 export interface Finding {
-  /** What `--accept` takes, such as `table-removed:job`. */
+  /** The name under which a team accepts it, such as `table-removed:job`. */
   readonly name: string;
   /** What has changed, with the name of the table, mutation or field. */
   readonly problem: string;
@@ -9,6 +9,8 @@ export interface Finding {
   /** Who would be harmed, and how. */
   readonly harm: string;
   readonly cure: string;
+  /** True if values would be hidden, misread or lost without any error, so a server refuses it. */
+  readonly harmsData?: boolean;
 }
 
 export const findingText = ({ problem, examples = [], harm, cure }: Finding): string =>
@@ -27,7 +29,7 @@ export const needsMinVersion = (table: string, change: string, step: number): Fi
   name: `min-version:${table}:${step}`,
   problem: `${change}, but \`minVersion\` is below ${step}.`,
   harm: 'Users with an old page still open would misread the migrated rows, and overwrite them with wrong values.',
-  cure: `Set \`minVersion: ${step}\` in defineApp. Work that was done before the migration still commits.`,
+  cure: `Remove \`minVersion\` from defineApp, or set it to ${step}. Work that was done before the migration still commits.`,
 });
 
 export const countOf = (count: number, noun: string): string =>

@@ -17,6 +17,8 @@ export interface Narrowing {
   readonly kind: 'required' | 'removed' | 'changed';
   /** Continues a sentence that begins with the field's name. */
   readonly text: string;
+  /** True if only a limit or a pattern is stricter, so old values keep their type and meaning. */
+  readonly isRule?: boolean;
 }
 
 /** Definitions that refer to each other reach the same field by very many paths. */
@@ -96,7 +98,8 @@ class Comparison {
     if (known !== undefined) return known;
     this.#compared.set(was, results.set(is, []));
     const found = [
-      ...stricterRules(was, is), ...this.#ofListedFields(was, is), ...this.#ofKeys(was, is),
+      ...Array.from(stricterRules(was, is), (rule) => ({ ...rule, isRule: true })),
+      ...this.#ofListedFields(was, is), ...this.#ofKeys(was, is),
       ...this.#ofUnlistedFields(was, is), ...this.#ofItems(was, is),
     ];
     results.set(is, found);

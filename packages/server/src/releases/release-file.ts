@@ -57,7 +57,11 @@ export function unrecordedParts(recorded: Release, release: Release): readonly s
       .filter((name) => news.get(name)?.schema !== 'built-in' && !isSamePart(olds.get(name), news.get(name)))
       .map((name) => `the ${kind} '${name}'`);
   };
-  const numbers = (['version', 'minVersion'] as const).filter((name) => recorded[name] !== release[name]);
+  // A stored file may have 1 for an app that leaves `minVersion` to its last step.
+  const lastStep = Math.max(...[...release.tables.values()].flatMap(({ steps }) => steps));
+  const isDefault = recorded.minVersion === 1 && release.minVersion === lastStep;
+  const numbers = (['version', 'minVersion'] as const)
+    .filter((name) => recorded[name] !== release[name] && (name === 'version' || !isDefault));
   return [...numbers.map((name) => `\`${name}\``), ...parts('table'), ...parts('mutation')];
 }
 
@@ -66,7 +70,7 @@ const isSamePart = (a: ReleasedPart | undefined, b: ReleasedPart | undefined): b
 
 export const textOf = (release: Release): string => `${formatted(jsonOf(release))}\n`;
 
-function jsonOf({ tables, mutations, ...app }: Release): JsonObject {
+export function jsonOf({ tables, mutations, accept: _, ...app }: Release): JsonObject {
   const sorted = (parts: ReadonlyMap<string, object>): object =>
     Object.fromEntries(sortedEntries(Object.fromEntries(parts)));
   const parts = { tables: sorted(tables), mutations: sorted(mutations) };

@@ -6,8 +6,10 @@ import { createHash } from 'node:crypto';
 import {
   errorMessage, type AnySchema, type AppDefinition, type TableConstraints,
 } from '@oxbow/sdk/internal';
+import { minVersionOf } from '../space/running/migrate.js';
 import type { Schema } from './canonical-schema.js';
 import { describeArguments, describeRows, NO_ARGUMENTS } from './describe-schema.js';
+import { nameOf, quoted, type Finding } from './finding.js';
 import { blindSpots } from './narrowings.js';
 import { surveySchema, type Survey } from './survey-schema.js';
 
@@ -40,6 +42,8 @@ export interface Release {
   readonly name: string;
   readonly version: number;
   readonly minVersion: number;
+  /** The app's option of this name. It isn't recorded, because only the newer release's counts. */
+  readonly accept?: AppDefinition['accept'];
   /** Makes git notice branches whose steps differ only in their code. It is never compared. */
   readonly stepsHash?: string;
   readonly tables: ReadonlyMap<string, ReleasedTable>;
@@ -92,8 +96,25 @@ export function describeRelease(app: AppDefinition): { release: Release; gaps: r
     const declared = constraints.length > 0 && { constraints };
     tables.set(name, { key, steps: [...steps.keys()], ...declared, ...part });
   }
-  const { name, version, minVersion = 1 } = app;
-  return { release: { name, version, minVersion, ...stepsHashOf(app), tables, mutations }, gaps };
+  const { name, version, accept } = app;
+  const numbers = { version, minVersion: minVersionOf(app) };
+  return { release: { name, ...numbers, accept, ...stepsHashOf(app), tables, mutations }, gaps };
+}
+
+/** The lowest version that a new step or a newly accepted finding can have. */
+export const nextVersion = (was: Release, is: Release): number =>
+  Math.max(was.version + 1, is.version);
+
+/** A name counts only on the way to its version, so it can't accept a later finding in silence. */
+export const isAccepted = (finding: Finding, was: Release, is: Release): boolean =>
+  Object.entries(is.accept ?? {}).some(([version, names]) =>
+    Number(version) > was.version && Number(version) <= is.version &&
+    names.includes(nameOf(finding)));
+
+export function howToAccept(findings: readonly Finding[], was: Release, is: Release): string {
+  const next = nextVersion(was, is);
+  const raise = is.version < next ? `raise the app's \`version\` to ${next}, and ` : '';
+  return `To take the risk, ${raise}give defineApp \`accept: { ${next}: [${quoted(new Set(findings.map(nameOf)))}] }\`.`;
 }
 
 /** What stands for a table's function in `constraints`, whose code can't be compared. */

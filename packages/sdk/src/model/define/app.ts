@@ -59,10 +59,15 @@ export function defineApp<
   readonly version: number;
   /**
    * The oldest version that can read this version's rows. An older page can't write to a space once
-   * it has received the migrated rows, but its earlier work still commits. See
-   * docs/build/upgrades.md.
+   * it has received the migrated rows, but its earlier work still commits. Default: the version of
+   * the last `migrate` step. See docs/build/upgrades.md.
    */
   readonly minVersion?: number | undefined;
+  /**
+   * The findings of `oxbow check` whose risk you take, by the version that brings them, as in
+   * `{ 3: ['table-removed:draft'] }`. The server reads them too, so keep them for good.
+   */
+  readonly accept?: Readonly<Record<number, readonly string[]>> | undefined;
   /** The app's tables by name, each created with {@link table}. */
   readonly tables: T;
   /**
@@ -97,7 +102,7 @@ export function defineApp<
   must(typeof options === 'object' && options !== null, explain('defineApp takes an object'));
   mustKnowOptions<typeof options | AppDefinition | { schemas?: M }>('defineApp', options, {
     name: true, version: true, minVersion: true, tables: true, constraints: true, mutations: true,
-    needsServerRules: true, presence: true, reports: true, queries: true,
+    needsServerRules: true, presence: true, reports: true, queries: true, accept: true,
     files: { bytesMax: true, chunkBytes: 'internal' },
     access: { tables: true, from: true, right: true, keepOwnUpdatesDays: true },
     // These come with an app that is spread into another one.
@@ -149,7 +154,7 @@ export function defineApp<
   return Object.freeze({
     access, presence, reports, queries, constraints, constraintsByTable,
     name, version, minVersion, tables, shapes, definitions, Tx: txClass(shapes.values()),
-    files, sdkVersion: SDK_VERSION,
+    files, accept: options.accept, sdkVersion: SDK_VERSION,
     needsServerRules: constraintsByTable
       ? options.needsServerRules || NEEDS_CONSTRAINTS : options.needsServerRules,
     // reason: `schemas` was filled above with the schema of each mutation, and these are the types

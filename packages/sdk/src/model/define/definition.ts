@@ -219,6 +219,8 @@ export interface AppDefinition extends Shapes {
   readonly version: number;
   /** Pages of a lower version may not write once they have received migrated rows. */
   readonly minVersion?: number | undefined;
+  /** The names of accepted findings, by the version that has brought them. */
+  readonly accept?: Readonly<Record<number, readonly string[]>> | undefined;
   readonly definitions: ReadonlyMap<string, MutationDefinition>;
   /** Has only the tables that a constraint guards. Undefined if there are none. @hidden */
   readonly constraintsByTable?: ReadonlyMap<string, TableConstraints> | undefined;

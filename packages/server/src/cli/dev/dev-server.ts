@@ -19,7 +19,8 @@ import { listenError, pathOf } from '../../admin/http.js';
 import { isCallPath } from '../../calls/call-routes.js';
 import { endResponse } from '../../drivers/client-links/end-response.js';
 import { urlOf } from '../../host/client-port.js';
-import { createServer } from '../../host/create-server.js';
+import { createNode } from '../../host/create-server.js';
+import { mustKnowServerOptions } from '../../host/option-names.js';
 import { mountedRequest } from '../../host/mount.js';
 import type { OxbowServer, ServerOptions } from '../../host/server-options.js';
 import { surviveApp } from '../program/left-behind.js';
@@ -245,7 +246,7 @@ export class DevServer {
     files.add(owner);
     await mustFitRows(app, data);
     const isNew = !existsSync(data);
-    const server = createServer({
+    const options: ServerOptions = {
       ...this.#options, app, data, host: '127.0.0.1', port: 0, mountFallback: true,
       resetsDevices: process.env['NODE_ENV'] !== 'production',
       ...(this.#backend && { backendToken: this.#backend.token }),
@@ -254,7 +255,9 @@ export class DevServer {
         this.#server = undefined;
         this.#failed(error);
       },
-    });
+    };
+    mustKnowServerOptions(options);
+    const server = createNode({ ...options, runsAnyRelease: true });
     this.#url = (await server.listen()).url;
     this.#server = server;
     this.#servedState = identityOfState(data);

@@ -5,10 +5,11 @@
  */
 import { join } from 'node:path';
 import { errorMessage, type AppDefinition } from '@oxbow/sdk/internal';
+import { RELEASE_NOTE } from '../../drivers/disk/release-note.js';
 import { compareReleases } from '../../releases/compare.js';
 import { findingText } from '../../releases/finding.js';
 import { readRelease, RELEASE_FILE, writeRelease } from '../../releases/release-file.js';
-import { describeRelease, type Release } from '../../releases/release.js';
+import { describeRelease, isAccepted, type Release } from '../../releases/release.js';
 
 /** Notes the app as served. A file that can't be read gives a warning, too. */
 export function releaseWarnings(app: AppDefinition, data: string): readonly string[] {
@@ -23,10 +24,11 @@ export function releaseWarnings(app: AppDefinition, data: string): readonly stri
     }
   };
   const { release } = describeRelease(app);
-  const note = join(data, 'served-app.json');
+  const note = join(data, RELEASE_NOTE);
   const last = read(RELEASE_FILE) ?? read(note) ?? release;
   writeRelease(note, release);
-  const findings = compareReleases(last, release).map((finding) =>
-    `if version ${last.version} is already deployed, this change is unsafe:\n${findingText(finding)}`);
+  const findings = compareReleases(last, release)
+    .filter((finding) => !isAccepted(finding, last, release))
+    .map((finding) => `if version ${last.version} is already deployed, this change is unsafe:\n${findingText(finding)}`);
   return [...warnings, ...findings];
 }

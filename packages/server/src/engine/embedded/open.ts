@@ -16,6 +16,7 @@ import { lockData } from '../../drivers/disk/data-lock.js';
 import { mustBeOnLocalDisk } from '../../drivers/disk/local-disk.js';
 import { memberNotes } from '../../drivers/disk/member-note.js';
 import { purgeNote } from '../../drivers/disk/purge-note.js';
+import { releaseNoteIn } from '../../drivers/disk/release-note.js';
 import { openSegmentDirectory } from '../../drivers/disk/segment-file.js';
 import { testSync } from '../../drivers/disk/sync-test.js';
 import { listenNodeLinks, type ListeningNodeLinks } from '../../drivers/node-links/node-links.js';
@@ -51,7 +52,10 @@ export interface EmbeddedOptions {
   readonly resetTime?: boolean | undefined;
 }
 
-/** Locks the data directory. Errors: `data-in-use`, `data-unavailable`, `config-invalid`. */
+/**
+ * Locks the data directory. Errors: `data-in-use`, `data-unavailable`, `config-invalid`,
+ * `release-unsafe`.
+ */
 export async function prepareEmbedded(
   options: EmbeddedOptions, context: EngineContext,
 ): Promise<PreparedEngine> {
@@ -62,6 +66,7 @@ export async function prepareEmbedded(
     mustBeOnLocalDisk(data);
     mustNotBeHalfAccepted(data);
     if (options.cluster === undefined && existsSync(partitionsIn(data))) throw inPartitions(data);
+    context.mustFollow(releaseNoteIn(data).read());
     closeToOthers(data, context.logger);
     cluster = resolveCluster(options.cluster, memberNotes(data).read());
   } catch (error) {
@@ -84,6 +89,7 @@ export async function prepareEmbedded(
       parts = await openParts({ ...context, data, cluster, resetTime, clientUrl });
       return parts.open;
     },
+    recordRelease: async (note) => releaseNoteIn(data).write(note),
     compact: () => compact(parts?.files ?? [], context.logger),
     checkup: async () => ({
       syncs: await testSync(data).catch((cause: unknown) =>

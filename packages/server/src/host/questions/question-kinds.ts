@@ -4,6 +4,7 @@
  */
 import type { SpaceId } from '@oxbow/sdk/internal';
 import { RENEWAL_MS } from '../../clients/renewal.js';
+import type { ReleaseNote } from '../../drivers/disk/release-note.js';
 import type { StateSizes } from '../../engine/engine.js';
 import { IMPORT_MS, patienceFor } from '../../group/tasks/file-tasks.js';
 import type { HeadsAsk, HeadsFound } from '../../group/heads/head-changes.js';
@@ -72,6 +73,8 @@ export const QUESTION_KINDS = {
   /** Begin this step of `oxbow compact`, or say how far it has come (compaction.ts). */
   'compact': kind<{ id: string; step: 'expire' | 'rewrite' }, CompactionState>(COMPACT_MS),
   'damage': kind<object, readonly Damage[]>(SEARCH_MS),
+  /** Which release of the app do you run? */
+  'release': kind<object, ReleaseNote>(SEARCH_MS),
   'reauthorize': kind<{ user: string }, readonly []>(REAUTHORIZE_MS),
   'reauthorize-all': kind<object, readonly []>(REAUTHORIZE_MS),
 };

@@ -14,6 +14,8 @@ import { SERVER_REPLICA } from '../../../space/running/migrate.js';
 import type { KeptCommit } from '../../../space/store/state-store.js';
 import { StoredCommits } from '../../../space/store/stored-commits.js';
 import { headOf } from '../batch.js';
+import type { ReleaseNote } from '../../../drivers/disk/release-note.js';
+import { readReleaseNote } from '../sql/release-table.js';
 import type { DatabaseUrl } from '../sql/url.js';
 import { DatabaseRecords } from './database-records.js';
 import { Snapshot } from './snapshot.js';
@@ -35,7 +37,9 @@ export class DatabaseData {
   }
 
   /** Errors: `database-…`, `store-busy`, `store-damaged`, and those of `statesAt`. */
-  async backup(wanted?: PastWanted): Promise<Merged> {
+  async backup(
+    wanted?: PastWanted,
+  ): Promise<Merged & { readonly release: ReleaseNote | undefined }> {
     const { snapshot, close } = await this.#snapshot();
     try {
       // Timestamps come from the database's clock, and its transaction began before its snapshot.
@@ -44,10 +48,11 @@ export class DatabaseData {
         from ${snapshot.schema}.meta`);
       invariant(meta !== undefined, 'a schema that is ready has its meta row');
       const past = wanted && pastWanted(wanted.atUs, Math.floor(meta.us / 1_000), wanted.space);
+      const release = await readReleaseNote(snapshot, snapshot.schema);
       const records = await DatabaseRecords.open(snapshot, past?.space, past);
       // A database has no log, and so no slots.
       const head = { slot: 0, cluster: meta.history, bytes: 0 };
-      return await mergeRecords([records], { head, close, past });
+      return { ...await mergeRecords([records], { head, close, past }), release };
     } catch (error) {
       close();
       throw error;

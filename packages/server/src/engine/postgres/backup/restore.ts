@@ -20,6 +20,7 @@ import { readSpaceRecord, sealOfBytes, textOf } from '../../../store/records/sto
 import { withRecovery, type RecoveryMode } from '../../../space/ledger/history-ids.js';
 import { Connection } from '../sql/connection.js';
 import { sqlStateOf } from '../sql/failures.js';
+import { writeReleaseNote } from '../sql/release-table.js';
 import { createTables, finishSchema, mustBeReady, quoted, schemaState } from '../sql/schema.js';
 import type { DatabaseUrl } from '../sql/url.js';
 import { bigintArray, byteaArray, textArray } from '../sql/values.js';
@@ -79,6 +80,7 @@ function fill(
     for await (const { records } of backup.chunks()) await filling.add(records);
     filling.mustBeWhole();
     await filling.dropUnreadable();
+    if (backup.release !== undefined) await writeReleaseNote(connection, s, backup.release);
     const { highestUs } = filling;
     // Without statistics, the first statements of the nodes would scan whole tables.
     await connection.query(`analyze ${tables}`);

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { allChannels, nodeChannels } from '../../../cluster/node-links.js';
 import type { Advice } from '../../../cluster/outputs.js';
+import type { ReleaseNote } from '../../../drivers/disk/release-note.js';
 import { nodeLinkLimits } from '../../../drivers/node-links/limits.js';
 import { listenNodeLinks, type ListeningNodeLinks } from '../../../drivers/node-links/node-links.js';
 import { addressTowards, isLoopback, ownAddress } from '../../../drivers/node-links/own-address.js';
@@ -24,6 +25,8 @@ import { generationTable } from '../sql/generation-table.js';
 import { failureOf } from '../sql/failures.js';
 import { SqlDatabase } from '../sql/sql-database.js';
 import { recoveryEndInMeta } from '../sql/recovery-end.js';
+import { readReleaseNote, writeReleaseNote } from '../sql/release-table.js';
+import { quoted } from '../sql/schema.js';
 import type { RecoveryEndPlace } from '../../../drivers/disk/recovery-end.js';
 
 /** How often a node that waits for its database says so. */
@@ -63,12 +66,17 @@ export class PreparedPostgres implements PreparedEngine {
     this.#context = context;
   }
 
-  /** Waits while the database is away. Errors: `database-…`, and those of `listenNodeLinks`. */
+  /**
+   * Waits while the database is away. Errors: `database-…`, `release-unsafe`, and those of
+   * `listenNodeLinks`.
+   */
   async connect(port: ClientPort): Promise<(host: EngineHost) => Engine> {
     const { node, url, trust, peer, together = [], synchronous = false } = this.#options;
     const { app, version, logger, limits, metrics } = this.#context;
     // It has no connection before its first statement, so a failure below leaves nothing open.
     const database = await this.#awaited((signal) => SqlDatabase.open(url, { signal }));
+    this.#context.mustFollow(await this.#awaited((signal) =>
+      Connection.using(url, (one) => readReleaseNote(one, quoted(url.schema)), { signal })));
     this.#hasActivity = database.probes.hasActivity;
     this.recoveryEnd = recoveryEndInMeta(database.files, url.schema);
     this.files = {
@@ -108,6 +116,12 @@ export class PreparedPostgres implements PreparedEngine {
       isSynchronous: synchronous, failover: this.#options.failover,
       kept: { entries: limits.keptEntriesMax, chars: limits.keptCharsMax },
     }, engineHost));
+  }
+
+  recordRelease(note: ReleaseNote): Promise<void> {
+    const { url } = this.#options;
+    return this.#awaited((signal) =>
+      Connection.using(url, (one) => writeReleaseNote(one, quoted(url.schema), note), { signal }));
   }
 
   figures(): EngineFigures {
