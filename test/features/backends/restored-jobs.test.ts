@@ -16,7 +16,7 @@ const WAIT = { ...SOON, timeout: 20_000 };
 async function serverWithJob(port: number) {
   const data = mkdtempSync(join(tmpdir(), 'oxbow-restored-jobs-'));
   const authorize = () => ({ user: 'backend', spaces: { '*': 'all' } as const });
-  const node = createServer({ app, data, host: '127.0.0.1', port, logger: silentLogger, auth: { authorize } });
+  const node = createServer({ app, data, port, logger: silentLogger, auth: { authorize }, resetsDevices: true });
   const { url } = await node.listen();
   const backend = await openReplica({
     app, storage: memory(), sync: [server(url, { token: 'backend' })], onReport: () => undefined,
