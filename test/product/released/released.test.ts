@@ -29,6 +29,8 @@ type Sdk = typeof sdk & { readonly app: typeof app };
 
 const WAIT = { timeout: 20_000, interval: 20 };
 const ALL = ['ann', 'bob', 'cem'];
+/** Before a first download, the server stores the outcomes of rejected bookings in one commit. */
+const OF_OUTCOMES = 1;
 
 let folder = '';
 /**
@@ -90,10 +92,10 @@ describe.each(buildsWith('node.gz').filter(isInThisRun))('the data that build %s
       receipts: held.team.receipts.map((receipt) => receipt.replace('saved', 'committed')),
     });
     expect(now.home).toMatchObject({ csn: 1, committed: homeRows(name), receipts: ['1 book committed applied'] });
+    await replica.close({ discard: true });
+
     expect(await rowsAt(urls, 'team')).toEqual(now.team.committed);
     expect(await rowsAt(urls, `home-of-${name}`)).toEqual(now.home.committed);
-
-    await replica.close({ discard: true });
     expect(await contentsOf(await open(name, store), name)).toEqual(now);
   });
 
@@ -101,7 +103,7 @@ describe.each(buildsWith('node.gz').filter(isInThisRun))('the data that build %s
     'a server that was %s starts with all rows, and its next commit has the next number', async (_, packed) => {
       const { urls } = await node(packed);
       expect(await rowsAt(urls, 'team')).toEqual(committedRows(ALL));
-      expect(await commitOne(urls)).toBe(ALL.length * COMMITS + 1);
+      expect(await commitOne(urls)).toBe(ALL.length * COMMITS + OF_OUTCOMES + 1);
     },
   );
 
@@ -109,7 +111,7 @@ describe.each(buildsWith('node.gz').filter(isInThisRun))('the data that build %s
     unpackFolder(stored('cluster.gz'), folder);
     const { urls, all } = await running(startCluster(folder));
     expect(await rowsAt(urls, 'team')).toEqual(committedRows(['eve']));
-    expect(await commitOne(urls)).toBe(COMMITS + 1);
+    expect(await commitOne(urls)).toBe(COMMITS + OF_OUTCOMES + 1);
     await all[0]?.close();
     expect(await rowsAt(urls, 'team')).toHaveLength(committedRows(['eve']).length + 1);
   });
@@ -147,7 +149,7 @@ describe.each(buildsWith('node.gz').filter(isInThisRun))('the data that build %s
     author.goOnline();
     await sent(author, 'cem');
     const { team, home } = await contentsOf(author, 'cem');
-    expect(team.csn).toBe(ALL.length * COMMITS + 3);
+    expect(team.csn).toBe(ALL.length * COMMITS + OF_OUTCOMES + 3);
     expect(team.committed).toEqual(committedRows(['ann', 'bob'], ['cem']));
     expect(home.committed).toEqual(homeRows('cem'));
   });

@@ -104,8 +104,8 @@ const bugs: readonly ListedBug[] = [
     what: 'the server sends a commit without its update to a replica that does not have the update',
     breaks: 'everything settles once the faults are over',
     file: `${sdk}/protocol/exchange/commit-sender.ts`,
-    find: 'const entry = isHeld ? bareEntry(full) : full;',
-    put: 'const entry = isHeld || full.csn % 2 === 0 ? bareEntry(full) : full;',
+    find: 'const entry = isHeld ? holder',
+    put: 'const entry = isHeld || full.csn % 2 === 0 ? holder',
   },
   {
     name: 'overlay-ignores-ranges',
