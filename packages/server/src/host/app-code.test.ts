@@ -153,7 +153,7 @@ test('a rewind migrates the rows of the past, although all of them together exce
   const answer = await fetch(`http://127.0.0.1:${node.address?.port}/cluster/space/rewind?name=open/a&at=${atUs}`, {
     method: 'POST', headers: { authorization: `Bearer ${ADMIN_TOKEN}` },
   });
-  expect(await answer.json()).toEqual({ written: 1, deleted: 0 });
+  expect(await answer.json()).toEqual({ written: 1, deleted: 0, kept: 0 });
   expect(await space.read((tx) => tx.note.all().map(({ text }) => text), PATIENT)).toEqual(ids.map(() => 'then!'));
   expect(events('app-code-stopped')).toEqual([]);
 });
