@@ -9,10 +9,9 @@ const CARDS = 100;
 
 export function bytes(site: Site): void {
   it('compresses commits for a client that can inflate them, and for no other', async () => {
-    const name = site.own('bytes');
     const writer = await site.device('ann');
-    await Promise.all(Array.from({ length: CARDS }, (_, at) => put(writer, name, `card-${at}`, `Card number ${at}`)));
     const bytesOf = async (canInflate: boolean): Promise<number> => {
+      const name = site.own(canInflate ? 'inflated' : 'plain');
       let sum = 0;
       const open = (to: string, protocol: string): WebSocket =>
         new WebSocket(to, protocol).on('message', (data: Buffer | ArrayBuffer) => (sum += data.byteLength));
@@ -21,8 +20,14 @@ export function bytes(site: Site): void {
           ...transport, ...socketTransport(transport.addresses ?? [], {}, open, canInflate ? zlibReader : undefined),
         }),
       });
+      // A new device would get the rows instead of the commits.
+      await put(reader, name, 'first');
       const space = await reader.open(name);
-      await expect.poll(() => space.query((tx) => tx.card.all().length), PATIENT).toBe(CARDS);
+      reader.goOffline();
+      await Promise.all(Array.from({ length: CARDS }, (_, at) => put(writer, name, `card-${at}`, `Card number ${at}`)));
+      sum = 0;
+      reader.goOnline();
+      await expect.poll(() => space.query((tx) => tx.card.all().length), PATIENT).toBe(CARDS + 1);
       return sum;
     };
     expect(await bytesOf(true) / await bytesOf(false)).toBeLessThan(0.25);

@@ -81,7 +81,10 @@ export function damage(site: Site): void {
 
   it.each([['small', 1], ['large', 300]])('a space whose old %s commit is damaged keeps its rows, and the operator is told', async (_size, repeats) => {
     const [space, old] = [site.own('ledger'), site.own('outdated')];
-    const ann = await site.device('ann');
+    const [ann, bob] = [await site.device('ann'), await site.device('bob')];
+    // A new device would get the rows, so only one that catches up makes the server read old commits.
+    await put(bob, space, 'earlier');
+    bob.goOffline();
     // With `--history`, the old text of a row would be stored a second time. A rejection has none.
     const first = site.engine === undefined ? 'rename' : 'put';
     await (await ann.open(space)).mutate[first]({ id: 'card', title: old.repeat(repeats) }).until('decided');
@@ -102,8 +105,8 @@ export function damage(site: Site): void {
     await site.resume();
     onTestFinished(() => site.stop());
 
-    const bob = await site.device('bob');
-    expect(await titlesIn(bob, space)).toEqual(['present']);
+    bob.goOnline();
+    expect(await titlesIn(bob, space)).toEqual(['present', 'earlier']);
     await put(bob, space, 'more');
     await expectReported('commit-damaged', 'spaces_with_damaged_commits', space);
     expect(site.nodes.logs.join()).not.toContain('internal-error');
