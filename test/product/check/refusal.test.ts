@@ -67,3 +67,17 @@ test('an accepted finding passes on the way to its version, and not afterwards',
   expect(refused(accepted, { app: { version: 4, accept } })).toEqual(['key-changed:job']);
   expect(refused({}, { ...accepted, row: { by: 'text' } })).toEqual(['field-required:job.by']);
 });
+
+test('a finding can be accepted under a reused version, but only once', () => {
+  const accept = { 2: ['key-changed:job'] };
+  const accepted = { app: { accept }, table: { key: 'title' } };
+  expect(refused({}, accepted)).toEqual([]);
+  expect(refused(accepted, {})).toEqual([]);
+  expect(refused({}, { ...accepted, app: { version: 3, accept } })).toEqual([]);
+  expect(refused(accepted, { ...accepted, table: { key: 'state' } })).toEqual(['key-changed:job']);
+});
+
+test('an `accept` without lists is refused, because its description could not be read again', () => {
+  const accept = JSON.parse('{ "2": "key-changed:job" }');
+  expect(() => described(appAfter({ app: { accept } }))).toThrow('a list of names for each version');
+});

@@ -17,7 +17,7 @@ export interface Verdict {
 }
 
 export function verdictOn(was: Release, is: Release): Verdict {
-  const findings = compareReleases(was, is).filter((finding) => !isAccepted(finding, was, is));
+  const findings = openFindings(was, is);
   if (isRollback(was, is)) return { refused: [], logged: findings };
   return {
     refused: findings.filter(harmsData), logged: findings.filter((finding) => !harmsData(finding)),
@@ -27,6 +27,9 @@ export function verdictOn(was: Release, is: Release): Verdict {
 /** If a safe release has kept its version, only the reverse comparison shows its rollback. */
 const isRollback = (was: Release, is: Release): boolean =>
   is.version < was.version ||
-  (is.version === was.version && !compareReleases(is, was).some(harmsData));
+  (is.version === was.version && !openFindings(is, was).some(harmsData));
+
+const openFindings = (was: Release, is: Release): readonly Finding[] =>
+  compareReleases(was, is).filter((finding) => !isAccepted(finding, was, is));
 
 const harmsData = (finding: Finding): boolean => finding.harmsData === true;

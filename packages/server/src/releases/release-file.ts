@@ -13,7 +13,9 @@ import { renameOver } from '@oxbow/sdk/internal/disk';
 import { errorMessage, OxbowError } from '@oxbow/sdk/internal';
 import { isObject, type JsonObject } from '../calls/reply.js';
 import { canonicalSchema, listIn, sortedEntries } from './canonical-schema.js';
-import { PLACEHOLDERS, type Release, type ReleasedPart } from './release.js';
+import {
+  isAcceptOption, isStrings, PLACEHOLDERS, type Release, type ReleasedPart,
+} from './release.js';
 
 export const RELEASE_FILE = 'oxbow-app.json';
 const FORMAT = 1;
@@ -62,7 +64,8 @@ export function unrecordedParts(recorded: Release, release: Release): readonly s
   const isDefault = recorded.minVersion === 1 && release.minVersion === lastStep;
   const numbers = (['version', 'minVersion'] as const)
     .filter((name) => recorded[name] !== release[name] && (name === 'version' || !isDefault));
-  return [...numbers.map((name) => `\`${name}\``), ...parts('table'), ...parts('mutation')];
+  const options = [...numbers, ...isDeepStrictEqual(recorded.accept, release.accept) ? [] : ['accept']];
+  return [...options.map((name) => `\`${name}\``), ...parts('table'), ...parts('mutation')];
 }
 
 const isSamePart = (a: ReleasedPart | undefined, b: ReleasedPart | undefined): boolean =>
@@ -70,7 +73,7 @@ const isSamePart = (a: ReleasedPart | undefined, b: ReleasedPart | undefined): b
 
 export const textOf = (release: Release): string => `${formatted(jsonOf(release))}\n`;
 
-export function jsonOf({ tables, mutations, accept: _, ...app }: Release): JsonObject {
+export function jsonOf({ tables, mutations, ...app }: Release): JsonObject {
   const sorted = (parts: ReadonlyMap<string, object>): object =>
     Object.fromEntries(sortedEntries(Object.fromEntries(parts)));
   const parts = { tables: sorted(tables), mutations: sorted(mutations) };
@@ -115,6 +118,7 @@ export function releaseIn(json: unknown): Release {
     name: field(json, 'name', isString),
     version: field(json, 'version', isVersion),
     minVersion: field(json, 'minVersion', isVersion),
+    ...('accept' in json && { accept: field(json, 'accept', isAcceptOption) }),
     tables: parts('tables', (table) => ({
       key: field(table, 'key', isString), steps: field(table, 'steps', isVersions), ...partIn(table),
       ...('constraints' in table && { constraints: field(table, 'constraints', isStrings) }),
@@ -143,8 +147,6 @@ function field<T>(object: JsonObject, name: string, isValid: (value: unknown) =>
 }
 
 const isString = (value: unknown): value is string => typeof value === 'string';
-const isStrings = (value: unknown): value is string[] =>
-  Array.isArray(value) && value.every(isString);
 const isTexts = (value: unknown): value is Record<string, string> =>
   isObject(value) && Object.values(value).every(isString);
 const isVersion = (value: unknown): value is number => Number.isInteger(value) && Number(value) > 0;

@@ -4,8 +4,9 @@
  */
 import { createHash } from 'node:crypto';
 import {
-  errorMessage, type AnySchema, type AppDefinition, type TableConstraints,
+  errorMessage, OxbowError, type AnySchema, type AppDefinition, type TableConstraints,
 } from '@oxbow/sdk/internal';
+import { isObject } from '../calls/reply.js';
 import { minVersionOf } from '../space/running/migrate.js';
 import type { Schema } from './canonical-schema.js';
 import { describeArguments, describeRows, NO_ARGUMENTS } from './describe-schema.js';
@@ -38,19 +39,21 @@ export interface ReleasedMutation extends ReleasedPart {
   readonly upgrades: readonly number[];
 }
 
+export type Accepted = NonNullable<AppDefinition['accept']>;
+
 export interface Release {
   readonly name: string;
   readonly version: number;
   readonly minVersion: number;
-  /** The app's option of this name. It isn't recorded, because only the newer release's counts. */
-  readonly accept?: AppDefinition['accept'];
+  /** The app's option of this name. Missing if the app has none. */
+  readonly accept?: Accepted;
   /** Makes git notice branches whose steps differ only in their code. It is never compared. */
   readonly stepsHash?: string;
   readonly tables: ReadonlyMap<string, ReleasedTable>;
   readonly mutations: ReadonlyMap<string, ReleasedMutation>;
 }
 
-/** `gaps` names each schema or field that can't be described, with the reason. */
+/** `gaps` names each schema or field that can't be described, and why. Errors: `bad-app`. */
 export function describeRelease(app: AppDefinition): { release: Release; gaps: readonly string[] } {
   const gaps: string[] = [];
   function attempt(
@@ -96,20 +99,40 @@ export function describeRelease(app: AppDefinition): { release: Release; gaps: r
     const declared = constraints.length > 0 && { constraints };
     tables.set(name, { key, steps: [...steps.keys()], ...declared, ...part });
   }
-  const { name, version, accept } = app;
+  const { name, version } = app;
   const numbers = { version, minVersion: minVersionOf(app) };
-  return { release: { name, ...numbers, accept, ...stepsHashOf(app), tables, mutations }, gaps };
+  const release = { name, ...numbers, ...acceptOf(app), ...stepsHashOf(app), tables, mutations };
+  return { release, gaps };
 }
 
-/** The lowest version that a new step or a newly accepted finding can have. */
+export const isStrings = (value: unknown): value is string[] =>
+  Array.isArray(value) && value.every((one) => typeof one === 'string');
+
+export const isAcceptOption = (value: unknown): value is Accepted =>
+  isObject(value) && Object.values(value).every(isStrings);
+
+function acceptOf({ accept }: AppDefinition): Pick<Release, 'accept'> {
+  if (accept === undefined) return {};
+  if (isAcceptOption(accept)) return { accept };
+  throw new OxbowError('bad-app', "Give `accept` a list of names for each version, as in `{ 3: ['table-removed:draft'] }`.");
+}
+
+/** The lowest version that no release has had yet, for a new step or an accepted finding. */
 export const nextVersion = (was: Release, is: Release): number =>
   Math.max(was.version + 1, is.version);
 
-/** A name counts only on the way to its version, so it can't accept a later finding in silence. */
-export const isAccepted = (finding: Finding, was: Release, is: Release): boolean =>
-  Object.entries(is.accept ?? {}).some(([version, names]) =>
-    Number(version) > was.version && Number(version) <= is.version &&
-    names.includes(nameOf(finding)));
+/**
+ * A name counts only on the way to the release that has brought it, so it can't accept a later
+ * finding in silence. That release may have the version of `was`, as after a rollback.
+ */
+export function isAccepted(finding: Finding, was: Release, is: Release): boolean {
+  const isListed = ({ accept }: Release, version: number): boolean =>
+    accept?.[version]?.includes(nameOf(finding)) === true;
+  const isNew = (version: number): boolean =>
+    version > was.version || (version === was.version && !isListed(was, version));
+  return Object.keys(is.accept ?? {}).map(Number)
+    .some((version) => version <= is.version && isListed(is, version) && isNew(version));
+}
 
 export function howToAccept(findings: readonly Finding[], was: Release, is: Release): string {
   const next = nextVersion(was, is);
