@@ -16,14 +16,15 @@ interface Changes {
   readonly args?: z.ZodType<Contact, Contact>;
   /** The `version` and `upgrade` of `save`. */
   readonly save?: object;
+  readonly migrate?: Record<number, (contact: Contact) => Contact>;
   readonly accept?: Record<number, string[]>;
 }
 
-function release(version: number, { fields = {}, args = Contact, save, accept }: Changes = {}) {
+function release(version: number, { fields = {}, args = Contact, save, migrate = {}, accept }: Changes = {}) {
   const schema: z.ZodType<Contact, Contact> = Contact.extend(fields);
   return defineApp({
     name: 'contacts', version, accept,
-    tables: { contact: table({ schema, key: 'id' }) },
+    tables: { contact: table({ schema, key: 'id', migrate }) },
     mutations: { save: mutation({ ...save, args, apply: (tx, contact) => tx.contact.put(contact) }) },
   });
 }
@@ -59,7 +60,7 @@ describe('an unsafe release', () => {
     expect(logged(stage, 'release-finding')).toEqual([]);
   });
 
-  test('is compared with the last release that has started', async () => {
+  test('is compared with a safe release that has kept the version', async () => {
     const stage = await stageWithRow();
     await stage.restart({ app: release(1, { fields: { phone: z.string().optional() } }) });
     const retyped = release(1, { fields: { phone: z.number().optional() } });
@@ -87,6 +88,55 @@ describe('an unsafe release', () => {
     await stage.oxbow('restore', '--from', backup, '--data', data);
     await expect(stage.restart({ app: unsafe, data })).rejects.toMatchObject(REFUSAL);
     await stage.restart({ data });
+  });
+});
+
+describe('a release that follows a rollback', () => {
+  const text = { phone: z.string().optional() };
+  const number = { phone: z.number().optional() };
+  const RETYPED = "'contact.phone' changed from string to number";
+
+  async function stageAfterRollback(withdrawn: App): Promise<Stage<App>> {
+    const stage = await stageWithRow();
+    await stage.restart({ app: withdrawn });
+    await stage.restart({ app: release(1) });
+    return stage;
+  }
+
+  test.each([1, 2])('is compared with the withdrawn release of version %i', async (version) => {
+    const withdrawn = release(version, { fields: text });
+    const stage = await stageAfterRollback(withdrawn);
+    await stage.restart({ app: release(1) });
+    const next = release(3, { fields: number });
+    await expect(stage.restart({ app: next })).rejects.toThrow(RETYPED);
+    await expect(stage.restart({ app: next })).rejects.toThrow('even if you have rolled it back');
+    await stage.restart({ app: withdrawn });
+  });
+
+  test('is refused if it has another step with the number of a withdrawn one', async () => {
+    const migrate = { 2: (contact: Contact) => contact };
+    const stage = await stageAfterRollback(release(2));
+    await expect(stage.restart({ app: release(2, { migrate }) })).rejects.toThrow('Give the step the number 3');
+  });
+
+  test('can accept a finding under the version that it reuses, and then restarts and can be rolled back', async () => {
+    const withdrawn = release(2, { fields: text });
+    const stage = await stageAfterRollback(withdrawn);
+    await expect(stage.restart({ app: release(2, { fields: number }) })).rejects.toThrow(RETYPED);
+    const accepted = release(2, { fields: number, accept: { 2: ['field-changed:contact.phone'] } });
+    for (const app of [accepted, accepted, withdrawn, release(1), accepted]) await stage.restart({ app });
+  });
+
+  test.each(['running', 'stopped'])('is compared with the withdrawn release in the backup of a %s server', async (state) => {
+    const stage = await stageAfterRollback(release(2, { fields: text }));
+    const backup = stage.path('state.backup');
+    if (state === 'stopped') await stage.stop();
+    await stage.oxbow('backup', '--to', backup, ...state === 'stopped' ? ['--data', stage.data] : stage.accessFlags);
+    const data = stage.path('restored');
+    await stage.oxbow('restore', '--from', backup, '--data', data);
+    await stage.restart({ app: release(1), data });
+    await expect(stage.restart({ app: release(3), data })).rejects.toThrow("'contact.phone' is gone");
+    await stage.restart({ app: release(3, { accept: { 3: ['field-removed:contact.phone'] } }), data });
   });
 });
 

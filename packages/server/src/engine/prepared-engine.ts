@@ -114,7 +114,7 @@ export interface PreparedEngine {
    * function once. Call `connect` again for a new engine after `Repair`.
    */
   connect(port: ClientPort): Promise<(host: EngineHost) => Engine>;
-  /** Stores the description of the release that has started. Call it after `connect`. */
+  /** Stores the description that the next release must follow. Call it after `connect`. */
   recordRelease(note: ReleaseNote): Promise<void>;
   /** Why `connect` is waiting. */
   readonly obstacle: Advice | undefined;

@@ -224,7 +224,7 @@ export class Node<E extends ServingEngine = Engine> {
       done);
   }
 
-  /** Asks the other nodes which releases of the app they run. Some may not answer. */
+  /** Asks the other nodes for their `releaseNote`. Some may not answer. */
   releasesOfOthers(done: (notes: readonly ReleaseNote[]) => void): void {
     allDone<string, ReleaseNote | undefined>(
       this.engine.nodes?.filter((node) => node !== this.#parts.name) ?? [],

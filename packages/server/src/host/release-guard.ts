@@ -1,23 +1,27 @@
 /**
  * Keeps a server from running a release of its app that would harm the stored data. Each engine
- * stores the description of the release that has last started, and hands it over before it opens
- * any data. The new description replaces it only when the start has succeeded, so the previous
- * release can always follow a refusal.
+ * stores the description of the highest release that has served it, and hands it over before it
+ * opens any data. The new description replaces it only when the start has succeeded, so the
+ * previous release can always follow a refusal. A rollback keeps it, because the rows stay, too.
  */
 import { errorMessage, OxbowError, type AppDefinition } from '@oxbow/sdk/internal';
 import type { ReleaseNote } from '../drivers/disk/release-note.js';
 import type { Logger } from '../drivers/process/log.js';
 import type { PreparedEngine } from '../engine/prepared-engine.js';
 import { findingText, nameOf, type Finding } from '../releases/finding.js';
-import { verdictOn } from '../releases/refusal.js';
+import { takesBack, verdictOn } from '../releases/refusal.js';
 import { jsonOf, releaseIn } from '../releases/release-file.js';
 import { describeRelease, howToAccept, type Release } from '../releases/release.js';
 import type { Node } from './node.js';
+
+type NoteStore = Pick<PreparedEngine, 'recordRelease'>;
 
 export class ReleaseGuard {
   readonly #release: Release;
   readonly #own: ReleaseNote;
   readonly #logger: Logger;
+  /** What the next release must follow: this one, or the one that it has taken back. */
+  #highest: ReleaseNote;
   /** The text of the stored description, if this release has been compared with it. */
   #followed: string | undefined;
   #hasPassed = false;
@@ -25,12 +29,13 @@ export class ReleaseGuard {
   constructor(app: AppDefinition, logger: Logger) {
     this.#release = describeRelease(app).release;
     this.#own = jsonOf(this.#release);
+    this.#highest = this.#own;
     this.#logger = logger;
   }
 
   /** The description for backups and other nodes. Undefined while it may still be refused. */
   get note(): ReleaseNote | undefined {
-    return this.#hasPassed ? this.#own : undefined;
+    return this.#hasPassed ? this.#highest : undefined;
   }
 
   /** Errors: `release-unsafe`. */
@@ -38,8 +43,7 @@ export class ReleaseGuard {
     const text = JSON.stringify(note);
     if (note === undefined || text === this.#followed) return;
     const was = this.#read(note);
-    // The engine decides whether the data may go to an app of another name.
-    if (was?.name !== this.#release.name) return;
+    if (was === undefined) return;
     const { refused, logged } = verdictOn(was, this.#release);
     if (refused.length > 0) throw unsafe(was, this.#release, refused);
     for (const finding of logged) {
@@ -47,26 +51,40 @@ export class ReleaseGuard {
       this.#logger.log('warn', 'release-finding', { finding: nameOf(finding), message });
     }
     this.#followed = text;
+    this.#highest = takesBack(was, this.#release) ? note : this.#own;
   }
 
   /**
    * Call this when the node has started. A node that has joined with an empty disk has no
    * description of the data that it gets, so it asks the others. Errors: `release-unsafe`.
    */
-  async record(node: Node, engine: PreparedEngine, closing: AbortSignal): Promise<void> {
+  async record(
+    node: Pick<Node, 'releasesOfOthers'>, engine: NoteStore, closing: AbortSignal,
+  ): Promise<void> {
     const others = this.#followed === undefined
       ? await new Promise<readonly ReleaseNote[]>((done) => node.releasesOfOthers(done)) : [];
     closing.throwIfAborted();
-    for (const note of others) {
+    const note = this.#highestOf(others);
+    if (note !== undefined) {
       // After a refusal, the next start must not depend on an answer again.
       await this.#store(note, engine);
       this.mustFollow(note);
     }
     this.#hasPassed = true;
-    await this.#store(this.#own, engine);
+    await this.#store(this.#highest, engine);
   }
 
-  async #store(note: ReleaseNote, engine: PreparedEngine): Promise<void> {
+  #highestOf(notes: readonly ReleaseNote[]): ReleaseNote | undefined {
+    let highest: { note: ReleaseNote; release: Release } | undefined;
+    for (const note of notes) {
+      const release = this.#read(note);
+      if (release === undefined || (highest && takesBack(highest.release, release))) continue;
+      highest = { note, release };
+    }
+    return highest?.note;
+  }
+
+  async #store(note: ReleaseNote, engine: NoteStore): Promise<void> {
     if (JSON.stringify(note) === this.#followed) return;
     // A full disk or a missing privilege is no reason to withhold a safe release.
     await engine.recordRelease(note).catch((error: unknown) =>
@@ -75,7 +93,9 @@ export class ReleaseGuard {
 
   #read(note: ReleaseNote): Release | undefined {
     try {
-      return releaseIn(note);
+      const release = releaseIn(note);
+      // The engine decides whether the data may go to an app of another name.
+      return release.name === this.#release.name ? release : undefined;
     } catch (error) {
       const message = `This release is not compared with the last one, whose description can't be read: ${errorMessage(error)}.`;
       this.#logger.log('warn', 'release-unchecked', { message });
@@ -86,7 +106,9 @@ export class ReleaseGuard {
 
 const unsafe = (was: Release, is: Release, findings: readonly Finding[]): OxbowError =>
   new OxbowError('release-unsafe', [
-    `Cannot run version ${is.version} of '${is.name}', because it would harm the data that version ${was.version} has served. ` +
+    `Cannot run version ${is.version} of '${is.name}', because it would harm the data that ` +
+      `${was.version === is.version ? 'another release with ' : ''}version ${was.version} has served. ` +
+      'That release counts even if you have rolled it back, because what it has written is still stored. ' +
       'Nothing was changed, so you can start the previous release again.',
     ...findings.map(findingText),
     howToAccept(findings, was, is),

@@ -24,6 +24,13 @@ export function verdictOn(was: Release, is: Release): Verdict {
   };
 }
 
+/**
+ * True if `is` is a rollback that leaves more in the data than it describes itself, so later
+ * releases must still be compared with `was`.
+ */
+export const takesBack = (was: Release, is: Release): boolean =>
+  isRollback(was, is) && (is.version < was.version || openFindings(was, is).some(harmsData));
+
 /** If a safe release has kept its version, only the reverse comparison shows its rollback. */
 const isRollback = (was: Release, is: Release): boolean =>
   is.version < was.version ||

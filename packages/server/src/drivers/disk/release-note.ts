@@ -1,4 +1,4 @@
-/** Stores the description of the release that has last served a data directory. */
+/** Stores the description of the highest release that has served a data directory. */
 import { noteFile, type NoteFile } from './note-file.js';
 
 /** The JSON of releases/release-file.ts. Engines and backups carry it without reading it. */

@@ -1,5 +1,5 @@
 /**
- * Stores the description of the release that has last started on a database. The table is made at
+ * Stores the description of the highest release that has served a database. The table is made at
  * the first write. It is optional, so the layout keeps its number.
  */
 import { fieldsIn, parseJson } from '@oxbow/sdk/internal';

@@ -1,0 +1,22 @@
+/** What a node with an empty disk makes of the descriptions that the other nodes send. */
+import { defineApp } from '@oxbow/sdk/internal';
+import { expect, test } from 'vitest';
+import type { ReleaseNote } from '../drivers/disk/release-note.js';
+import { jsonOf } from '../releases/release-file.js';
+import { describeRelease } from '../releases/release.js';
+import { ReleaseGuard } from './release-guard.js';
+
+const appAt = (version: number) => defineApp({ name: 'jobs', version, tables: {}, mutations: {} });
+const noteAt = (version: number): ReleaseNote => jsonOf(describeRelease(appAt(version)).release);
+
+test.each([[2, 3], [3, 2]])('a new node keeps and passes on the higher of the versions %i and %i', async (...versions) => {
+  const guard = new ReleaseGuard(appAt(1), { log: () => undefined });
+  const stored: ReleaseNote[] = [];
+  await guard.record(
+    { releasesOfOthers: (done) => done(versions.map(noteAt)) },
+    { recordRelease: async (note) => void stored.push(note) },
+    new AbortController().signal,
+  );
+  expect(stored).toEqual([noteAt(3)]);
+  expect(guard.note).toEqual(noteAt(3));
+});
