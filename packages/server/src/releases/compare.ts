@@ -18,6 +18,7 @@ export function compareReleases(
     ...appFindings(was, is),
     ...[...was.tables].flatMap(([name, old]) => [...tableFindings(name, old, was, is)]),
     ...[...was.mutations].flatMap(([name, old]) => [...mutationFindings(name, old, was, is)]),
+    ...roleFindings(was, is),
     ...newConstraints(was, is, areRowsTried),
     ...misreadRows(was, is),
     ...(is.version === was.version ? newCalls(was, is) : []).map(({ name, change }) => ({
@@ -115,6 +116,20 @@ function* tableFindings(
     };
   }
 }
+
+/** Is empty unless both releases describe their roles. */
+export const lostRoles = (was: Release, is: Release): readonly string[] =>
+  (was.roles ?? []).filter((role) => is.roles?.includes(role) === false);
+
+/** Unlike a value of an enum, a role has no step as its cure, because its tables are built in. */
+const roleFindings = (was: Release, is: Release): readonly Finding[] =>
+  lostRoles(was, is).map((role) => ({
+    name: `role-removed:${role}`,
+    problem: `The role '${role}' is gone.`,
+    harm: 'Members who have it, or are invited with it, would lose their access, and their devices would delete the rows.',
+    cure: `Keep '${role}' in \`roles\`, beside its new name if it has one. Once no member or invitation has it, remove it and accept this finding.`,
+    harmsData: true,
+  }));
 
 function* newConstraints(was: Release, is: Release, areRowsTried: boolean): Generator<Finding> {
   for (const [name, { constraints = [] }] of is.tables) {

@@ -65,7 +65,9 @@ export function unrecordedParts(recorded: Release, release: Release): readonly s
   const numbers = (['version', 'minVersion'] as const)
     .filter((name) => recorded[name] !== release[name] && (name === 'version' || !isDefault));
   const options = [...numbers, ...isDeepStrictEqual(recorded.accept, release.accept) ? [] : ['accept']];
-  return [...options.map((name) => `\`${name}\``), ...parts('table'), ...parts('mutation')];
+  const hasOtherRoles = recorded.roles && !isDeepStrictEqual(recorded.roles, release.roles);
+  const roles = hasOtherRoles ? ['the roles'] : [];
+  return [...options.map((name) => `\`${name}\``), ...roles, ...parts('table'), ...parts('mutation')];
 }
 
 const isSamePart = (a: ReleasedPart | undefined, b: ReleasedPart | undefined): boolean =>
@@ -119,6 +121,7 @@ export function releaseIn(json: unknown): Release {
     version: field(json, 'version', isVersion),
     minVersion: field(json, 'minVersion', isVersion),
     ...('accept' in json && { accept: field(json, 'accept', isAcceptOption) }),
+    ...('roles' in json && { roles: field(json, 'roles', isStrings) }),
     tables: parts('tables', (table) => ({
       key: field(table, 'key', isString), steps: field(table, 'steps', isVersions), ...partIn(table),
       ...('constraints' in table && { constraints: field(table, 'constraints', isStrings) }),

@@ -47,6 +47,8 @@ export interface Release {
   readonly minVersion: number;
   /** The app's option of this name. Missing if the app has none. */
   readonly accept?: Accepted;
+  /** The roles of workspaces or invitations. Missing without those, and in files before 0.12. */
+  readonly roles?: readonly string[];
   /** Makes git notice branches whose steps differ only in their code. It is never compared. */
   readonly stepsHash?: string;
   readonly tables: ReadonlyMap<string, ReleasedTable>;
@@ -101,8 +103,8 @@ export function describeRelease(app: AppDefinition): { release: Release; gaps: r
   }
   const { name, version } = app;
   const numbers = { version, minVersion: minVersionOf(app) };
-  const release = { name, ...numbers, ...acceptOf(app), ...stepsHashOf(app), tables, mutations };
-  return { release, gaps };
+  const optional = { ...acceptOf(app), ...rolesOf(app), ...stepsHashOf(app) };
+  return { release: { name, ...numbers, ...optional, tables, mutations }, gaps };
 }
 
 export const isStrings = (value: unknown): value is string[] =>
@@ -152,6 +154,11 @@ function constraintNames(constraints: TableConstraints | undefined): string[] {
     ...(rule ? [FUNCTION] : []),
   ];
   return [...new Set(names)].sort();
+}
+
+function rolesOf({ definitions }: AppDefinition): Pick<Release, 'roles'> {
+  const names = [...definitions.values()].flatMap(({ roles = {} }) => Object.keys(roles));
+  return names.length === 0 ? {} : { roles: [...new Set(names)].sort() };
 }
 
 function stepsHashOf({ shapes }: AppDefinition): Pick<Release, 'stepsHash'> {

@@ -230,7 +230,7 @@ function definitionOf(name: string, given: unknown): MutationDefinition {
     ifNeededIsRefused: true, spaces: true, check: true, apply: true, alternatives: true,
     merge: true, server: { authorize: true, check: true, after: true },
     argsToKeep: 'internal', endsAccessTo: 'internal', text: 'internal', isBuiltIn: 'internal',
-    allowsWriteOnly: 'internal',
+    allowsWriteOnly: 'internal', roles: 'internal',
   }, 'bad-app');
   must(typeof definition.apply === 'function', explain(() => `${where} has no apply function`));
   mustBeFunctions(definition, ['spaces', 'check', 'alternatives', 'merge', 'inverse'], where);

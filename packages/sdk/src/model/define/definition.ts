@@ -126,6 +126,8 @@ export interface MutationDefinition {
    * @hidden
    */
   readonly allowsWriteOnly?: (space: string, mutation?: string) => boolean;
+  /** Only for the mutations of workspaces and invitations: their option `roles`. @hidden */
+  readonly roles?: Readonly<Record<string, string>>;
   /** Only for `textMutation`: the table of its texts. @hidden */
   readonly text?: { readonly table: string };
   /** Set by a feature on its own mutations. @hidden */

@@ -2,7 +2,7 @@
  * What `oxbow check` says about a release without refusing it: whether it can be rolled back, and
  * which changes the team has to review itself, because only a function can make them safe.
  */
-import { between, newCalls } from '../../releases/compare.js';
+import { between, lostRoles, newCalls } from '../../releases/compare.js';
 import { quoted } from '../../releases/finding.js';
 import { inMutation, inTable, type Release, type ReleasedPart } from '../../releases/release.js';
 
@@ -13,6 +13,7 @@ export function rollbackAdvice(was: Release, is: Release): string {
     return `This release can't be rolled back, because it migrates ${quoted(migrated.map(([name]) => name))}. ${REVERT}`;
   }
   const waiting = new Set(newCalls(was, is).map(({ name }) => name));
+  const newRoles = lostRoles(is, was);
   // Going back, a new field is a removed one, and a wider field is a narrower one.
   const undone = [...is.tables].flatMap(([name, table]) =>
     between(table, was.tables.get(name) ?? table).map((narrowing) => ({ name, ...narrowing })));
@@ -25,6 +26,7 @@ export function rollbackAdvice(was: Release, is: Release): string {
         'arguments, so each call that replaces the list or object around them erases them.',
     ...(waiting.size > 0 ? [`New calls of ${quoted(waiting)} would then wait on their devices until you ship it again.`] : []),
     ...(widened.size > 0 ? [`The old code may then find values in ${quoted(widened)} that it doesn't expect.`] : []),
+    ...(newRoles.length > 0 ? [`Don't hand out ${quoted(newRoles)} while you may still roll back, because those members would lose their access.`] : []),
     ...(atRisk.size > 0 ? [REVERT] : []),
   ].join(' ');
 }
@@ -55,7 +57,9 @@ export function uncheckedChanges(was: Release, is: Release): readonly string[] {
     const converter = mutation.version > old.version ? `The new \`upgrade\` of the mutation '${name}'` : undefined;
     return [...uncheckedIn(old, mutation, (path) => inMutation(name, path), converter)];
   });
-  return [...tables, ...mutations];
+  const roles = is.roles && !was.roles
+    ? ['The roles: the last release has recorded none to compare them with. Record them with --update.'] : [];
+  return [...tables, ...mutations, ...roles];
 }
 
 /** `converter` names the new function that has to convert the old values, if there is one. */

@@ -4,12 +4,18 @@
  * server couldn't tell which mutations may reach the homes of other users.
  */
 import { OxbowError } from '../../../protocol/index.js';
+import type { Roles } from './roles.js';
 import { isHomeSpace } from './spaces.js';
 
 export const builtIn = <T extends object>(table: T): T => Object.assign(table, { isBuiltIn: true });
 
-/** Each mutation carries the limit for homes, because an app may pick some. Errors: `bad-app`. */
-export function markMutations(mutations: object, reachHomes: readonly string[] = []): void {
+/**
+ * Each mutation carries the roles and the limit for homes, because an app may pick some. Errors:
+ * `bad-app`.
+ */
+export function markMutations(
+  mutations: object, roles: Roles, reachHomes: readonly string[] = [],
+): void {
   if (!Array.isArray(reachHomes)) {
     throw new OxbowError('bad-app', 'Give `reachHomes` as a list of the names of your mutations.');
   }
@@ -17,6 +23,6 @@ export function markMutations(mutations: object, reachHomes: readonly string[] =
     !isHomeSpace(space) || reachHomes.includes(mutation);
   // A mutation is a function that returns its definition.
   for (const mutation of Object.values(mutations)) {
-    Object.assign(mutation(), { isBuiltIn: true, allowsWriteOnly });
+    Object.assign(mutation(), { isBuiltIn: true, allowsWriteOnly, roles });
   }
 }

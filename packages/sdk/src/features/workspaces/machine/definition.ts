@@ -248,6 +248,6 @@ export function defineWorkspaces<Role extends string>(options: WorkspacesOptions
     },
   };
   Object.values(tables).forEach(builtIn);
-  markMutations(mutations, options.reachHomes);
+  markMutations(mutations, roles, options.reachHomes);
   return { roles, tables, mutations, access };
 }

@@ -155,7 +155,7 @@ export function defineInvitations<Role extends string, AppTx>(
       },
     }),
   };
-  markMutations(mutations, options.reachHomes);
+  markMutations(mutations, roles, options.reachHomes);
   return {
     mutations,
     /**
