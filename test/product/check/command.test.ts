@@ -17,7 +17,7 @@ test('a safe change must be recorded, and an unsafe one is recorded only by forc
   const first = readFileSync(file, 'utf8');
 
   edit({ fields: 'due: z.number().optional()' });
-  expect(await check()).toEqual(ends(1, /can be rolled back.*lacks the changes to the table 'note'/s));
+  expect(await check()).toEqual(ends(1, /can lose the values of 'note.due'.*lacks the changes to the table 'note'/s));
   edit({ fields: 'due: z.number()' });
   expect(await check('--update')).toEqual(ends(1, /'note.due' is now required.\n {2}Risk: Users.*\n {2}Fix: .*migrate: \{ 2/));
   expect(readFileSync(file, 'utf8')).toBe(first);

@@ -54,7 +54,8 @@ describe('the comparison', () => {
   });
 
   test.each<[Edit, RegExp]>([
-    [{ row: { by: 'optional' } }, /^This release can be rolled back\.$/],
+    [{ table: { indexes: { byTitle: ['title'] } } }, /^This release can be rolled back\.$/],
+    [{ row: { by: 'optional' } }, /^Rolling this release back can lose the values of 'job.by'\..*`put`/],
     [{ row: { note: 'nullish' } }, /can be rolled back.*values in 'job.note'/],
     [UPGRADE, /can be rolled back.*calls of 'save' would then wait/],
     [STEP, /can't be rolled back, because it migrates 'job'/],
@@ -79,7 +80,8 @@ describe('the comparison', () => {
     expect(advice({ row: { parts: 'textParts' }, args: { parts: 'textParts' } }))
       .toMatch(/^Rolling this release back can lose the values of 'job.parts\[].unit', 'parts\[].unit' in the mutation 'save'\./);
     expect(advice({ args: { parts: 'textParts' } })).not.toContain('can be rolled back');
-    expect(advice({ row: { by: 'optional' }, args: { by: 'optional' } })).toContain('can be rolled back');
+    expect(advice({ row: { by: 'optional' }, args: { by: 'optional' } })).not.toContain('can be rolled back');
+    expect(advice({ args: { by: 'optional' } })).toContain('can be rolled back');
   });
 
   test('lists every change that a new step or upgrade must cover', () => {

@@ -18,12 +18,12 @@ export function rollbackAdvice(was: Release, is: Release): string {
   const undone = [...is.tables].flatMap(([name, table]) =>
     between(table, was.tables.get(name) ?? table).map((narrowing) => ({ name, ...narrowing })));
   const widened = new Set(undone.filter(({ kind }) => kind !== 'removed').map(({ name, path }) => name + path));
-  const nested = undone.filter(({ kind, path }) => kind === 'removed' && isNested(path));
-  const atRisk = new Set([...nested.map(({ name, path }) => `'${name}${path}'`), ...newNestedArguments(was, is)]);
+  const added = undone.filter(({ kind }) => kind === 'removed');
+  const atRisk = new Set([...added.map(({ name, path }) => `'${name}${path}'`), ...newNestedArguments(was, is)]);
   return [
     atRisk.size === 0 ? 'This release can be rolled back.'
       : `Rolling this release back can lose the values of ${[...atRisk].join(', ')}. The old code strips unknown fields from ` +
-        'arguments, so each call that replaces the list or object around them erases them.',
+        'arguments, so it erases them if it writes a row from its arguments with `put`, or replaces the list or object around them.',
     ...(waiting.size > 0 ? [`New calls of ${quoted(waiting)} would then wait on their devices until you ship it again.`] : []),
     ...(widened.size > 0 ? [`The old code may then find values in ${quoted(widened)} that it doesn't expect.`] : []),
     ...(newRoles.length > 0 ? [`Don't hand out ${quoted(newRoles)} while you may still roll back, because those members would lose their access.`] : []),
