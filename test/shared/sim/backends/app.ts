@@ -33,7 +33,7 @@ export function withBackends(base: typeof app, lacked?: string) {
   // reason: the roles that run with such a build use none of the clients' tables.
   const tables = Object.fromEntries(Object.entries(base.tables).filter(([name]) => name !== lacked)) as typeof base.tables;
   const added = defineApp({
-    name: base.name, version: base.version,
+    name: base.name, version: base.version, minVersion: base.minVersion,
     tables: {
       ...tables, ...coordination.tables,
       note: table<Note>()({ key: 'id' }),

@@ -82,7 +82,7 @@ const mutations = {
 
 export function withStock(base: typeof app): typeof app {
   const added = defineApp({
-    name: base.name, version: base.version,
+    name: base.name, version: base.version, minVersion: base.minVersion,
     tables: { ...base.tables, ...tablesOf(base.version), ...ticketTables },
     mutations: { ...mutations, ...ticketMutations },
     constraints: {

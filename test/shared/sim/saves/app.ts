@@ -53,7 +53,9 @@ const mutations = {
 };
 
 export function withSheets(base: typeof app): typeof app {
-  const added = defineApp({ name: base.name, version: base.version, tables: { ...base.tables, ...tables }, mutations });
+  const added = defineApp({
+    name: base.name, version: base.version, minVersion: base.minVersion, tables: { ...base.tables, ...tables }, mutations,
+  });
   // reason: it has all tables and mutations of `base`.
   return { ...added, definitions: new Map([...base.definitions, ...added.definitions]) } as unknown as typeof app;
 }

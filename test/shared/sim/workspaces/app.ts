@@ -43,7 +43,7 @@ const careless = {
 /** Workspaces bring their own table `member`, so they cannot meet the rule of members.ts. */
 export function withWorkspaces(base: typeof app): typeof app {
   const added = defineApp({
-    name: base.name, version: base.version, access,
+    name: base.name, version: base.version, minVersion: base.minVersion, access,
     tables: { ...base.tables, ...tables, memo }, mutations: { ...mutations, ...careless },
   });
   // reason: it has all tables and mutations of `base`, and only the staff use the table `member`.
