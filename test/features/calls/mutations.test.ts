@@ -25,11 +25,14 @@ async function ownShop(...options: ConstructorParameters<typeof Shop>): Promise<
 }
 
 /** Returns the frames with which a new device loads a space. */
-async function framesOf(from: Shop, space: string): Promise<string> {
+async function framesOf(from: Shop, space: string, meanwhile?: () => Promise<unknown>): Promise<string> {
   const frames: string[] = [];
   const transport = server(`${from.http.replace('http:', 'ws:')}/sync`, { token: ann });
   const device = await from.device(ann, overheard(transport, (frame) => frames.push(frame)));
-  await (await device.open(space)).read(() => 0, { timeoutMs });
+  const opened = await device.open(space);
+  await opened.read(() => 0, { timeoutMs });
+  await meanwhile?.();
+  await opened.read(() => 0, { timeoutMs });
   return frames.join('\n');
 }
 
@@ -95,12 +98,14 @@ describe('a call', () => {
 
   it('of one user always writes under the same replica id, even with a new token each time', async () => {
     const space = await shop.withNails(1_000);
-    for (let i = 0; i < 20; i++) await pick(space, 1, undefined, await tokenOf('ann', undefined, { jti: `${i}` }));
-    for (let i = 0; i < 3; i++) await Promise.all(Array.from({ length: 30 }, () => pick(space, 1)));
-    await pick(space, 5_000);
-    await pick(space, -1);
-    await pick(space, 1);
-    const writers = [...(await framesOf(shop, space)).matchAll(/"replica":"([^"]+)","seq":\d+\},"lamport":\d+,"user":"ann"/g)];
+    const frames = await framesOf(shop, space, async () => {
+      for (let i = 0; i < 20; i++) await pick(space, 1, undefined, await tokenOf('ann', undefined, { jti: `${i}` }));
+      for (let i = 0; i < 3; i++) await Promise.all(Array.from({ length: 30 }, () => pick(space, 1)));
+      await pick(space, 5_000);
+      await pick(space, -1);
+      await pick(space, 1);
+    });
+    const writers = [...frames.matchAll(/"replica":"([^"]+)","seq":\d+\},"lamport":\d+,"user":"ann"/g)];
     expect([writers.length, new Set(writers.map(([, id]) => id)).size]).toEqual([112, 1]);
   });
 
@@ -181,8 +186,8 @@ describe('an idempotency key', () => {
 
   it('reaches no device', async () => {
     const space = await shop.withNails(5);
-    await pick(space, 1, 'of-ann@example.org');
-    expect(await framesOf(shop, space)).not.toMatch(/transacted|digest|of-ann/);
+    const commits = await framesOf(shop, space, () => pick(space, 1, 'of-ann@example.org'));
+    expect(commits + await framesOf(shop, space)).not.toMatch(/transacted|digest|of-ann/);
   });
 
   it('survives a restart, and is answered although the quota is used up', async () => {
