@@ -18,7 +18,7 @@ const ALL_BUT_OWNER = 0o077;
  */
 const OURS = new RegExp(
   '^((.+-)?(log|state)|clock|files|lock|partitions|processes|restoring|set-aside-.+|sync-test|' +
-  '(app|files-key|member|(partitions-)?purge-due)\\.json(\\.new)?)$');
+  '((served-)?app|files-key|member|(partitions-)?purge-due)\\.json(\\.new)?)$');
 const NEUTRAL = 'lost+found';
 
 const CLOSED = 'Every user of this machine could read the data of this server. Now only its own user can. ' +
