@@ -11,6 +11,9 @@ import { root, userEnvironment } from './programs.js';
 const INTERNAL = /^@oxbow\/sdk\/internal(\/disk)?$/;
 const PATIENCE_MS = 120_000;
 
+const changelog = readFileSync(join(root, 'CHANGELOG.md'), 'utf8');
+const isGone = (name: string): boolean => new RegExp(`\`${name}\`\\s+is\\s+gone`).test(changelog);
+
 /** Each export of the last release, as its entry and its name. */
 const released = readFileSync(join(root, 'packages/sdk/released-api.txt'), 'utf8').trim().split('\n').map((line) => {
   const [entry = '', name = ''] = line.split(/:? /);
@@ -59,7 +62,7 @@ describe.each(['preserve', 'nodenext'])('in an app whose `module` is %s', { time
   test('auto-import takes a public name from a public entry, even if an internal one has it too', () => {
     expect(imports).toContainEqual({ name: 'defineApp', from: '@oxbow/sdk', isDeprecated: false });
     const offered = new Set(imports.filter(({ from = '' }) => !INTERNAL.test(from)).map(({ name }) => name));
-    const hidden = released.filter(({ name }) => !offered.has(name));
+    const hidden = released.filter(({ name }) => !offered.has(name) && !isGone(name));
     expect(hidden).toEqual([]);
   });
 
