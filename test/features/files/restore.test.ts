@@ -19,7 +19,7 @@ test('a file reaches the server again when its author is invited again and repea
   await before.node.close();
 
   // A server without any data has another history, as a restored one does.
-  const after = await deviceWorld({ onTestFinished }, { port: Number(new URL(before.url).port) });
+  const after = await deviceWorld({ onTestFinished }, { port: Number(new URL(before.url).port), resetsDevices: true });
   guest.replica.goOnline();
   await until(() => expect(guest.team.health.stalled?.code).toBe('access-ended'));
   expect(guest.team.query((tx) => tx.page.all())).toEqual([]);

@@ -76,9 +76,13 @@ test('a server inside a program asks its authorize function for the rights of ea
 });
 
 test('the secret rules of docs/build/rights.md let only a manager add jobs', async () => {
+  const [plain, secret] = ['app.js', 'secret.js'].map((name) => readFileSync(join(folder, name), 'utf8'));
+  // The page tells its reader in words to add this option.
+  writeFileSync(join(folder, 'guarded.js'), plain?.replace('defineApp({', 'defineApp({ needsServerRules: true,') ?? '');
+  writeFileSync(join(folder, 'secret.js'), secret?.replace('./app.js', './guarded.js') ?? '');
   // reason: the examples on the page export these apps. The types here are those of another app.
   const { default: served } = (await imported('secret')) as { default: typeof testApp };
-  const { default: app } = (await imported('app')) as { default: typeof testApp };
+  const { default: app } = (await imported('guarded')) as { default: typeof testApp };
   const node = createServer({
     app: served, data: join(folder, 'secret'), port: 0, logger: silentLogger,
     auth: { authorize: (role = '') => ({ user: role, spaces: ['branch'], claims: { role } }) },
