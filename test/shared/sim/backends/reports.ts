@@ -56,7 +56,9 @@ export class ReportsRole implements Role {
   #reporter({ host, process }: SimBackend, changed?: () => void): Reporter | undefined {
     if (host === undefined) return undefined;
     const parts = { app: host.machine.app, clock: process.clock, host: () => host };
-    const reporter = new Reporter(parts, { report: 'weights', spaces: '*', args: undefined }, changed);
+    // In some runs, the backends may not read every space.
+    const call = { report: 'weights', spaces: '*', args: undefined, readableOnly: true };
+    const reporter = new Reporter(parts, call, changed);
     this.#running.add(reporter);
     return reporter;
   }
