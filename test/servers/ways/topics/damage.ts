@@ -82,7 +82,7 @@ export function damage(site: Site): void {
   it.each([['small', 1], ['large', 300]])('a space whose old %s commit is damaged keeps its rows, and the operator is told', async (_size, repeats) => {
     const [space, old] = [site.own('ledger'), site.own('outdated')];
     const [ann, bob] = [await site.device('ann'), await site.device('bob')];
-    // A new device would get the rows, so only one that catches up makes the server read old commits.
+    // A new device would get the rows. One that catches up makes the server read old commits.
     await put(bob, space, 'earlier');
     bob.goOffline();
     // With `--history`, the old text of a row would be stored a second time. A rejection has none.
