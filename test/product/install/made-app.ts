@@ -241,7 +241,7 @@ async function mustServeWell(origin: string): Promise<void> {
   for (const encoding of ['br', 'gzip']) {
     const { headers } = await fetch(`${origin}${script}`, { method: 'HEAD', headers: { 'accept-encoding': encoding } });
     expect(Object.fromEntries(headers)).toMatchObject({ 'content-encoding': encoding, 'cache-control': 'max-age=31536000, immutable' });
-    expect(Number(headers.get('content-length'))).toBeLessThan(310_000);
+    expect(Number(headers.get('content-length'))).toBeLessThan(1024 * limits['all that the starter loads']);
   }
   const statusOf = async (path: string) => (await fetch(origin + path)).status;
   expect(await Promise.all(['/healthz', '/metrics', '/api/auth/token'].map(statusOf))).toEqual([200, 404, 401]);
