@@ -177,7 +177,8 @@ export const stored = (page: Page): Promise<string> => page.evaluate(async () =>
     }
     database.close();
   }
-  return JSON.stringify(values);
+  // Pages of rows are stored as bytes.
+  return JSON.stringify(values, (_, value) => (value instanceof Uint8Array ? new TextDecoder().decode(value) : value));
 });
 
 export const job = (page: Page, title: string): Locator => page.getByRole('listitem').filter({ hasText: title });
