@@ -60,7 +60,8 @@ test.each(data)('$what of build $build is divided into partitions while a client
   }
   for (const receipt of receipts) expect(await receipt.until('committed')).toEqual({ kind: 'applied' });
   const made = receipts.length / SPACES.length;
-  expect(spaces.map((space) => space.summary().csn)).toEqual([commits + made, ...SPACES.slice(1).map(() => made)]);
+  // Before a first download, the server stores the outcomes in a commit of its own.
+  expect(spaces.map((space) => space.summary().csn)).toEqual([commits + 1 + made, ...SPACES.slice(1).map(() => made)]);
   await expect.poll(async () => (await statusOf(servers)).partitions?.isDivided, WAIT).toBe(true);
 
   await replica.close({ discard: true });
