@@ -33,6 +33,8 @@ export type { Key } from './values/key.js';
 // React Native's Babel preset cannot compile `export * as`.
 import * as modelLimits from './values/limits.js';
 export { modelLimits };
+export { caseless } from './define/caseless.js';
+export type { Caseless } from './define/caseless.js';
 export { each, words } from './define/list-parts.js';
 export type { Each, Words } from './define/list-parts.js';
 export { mutation, unchecked } from './define/mutation.js';
@@ -58,6 +60,8 @@ export {
   keyOfRow, indexKeyOf, indexKeysOf, indexKeyWithin, sameIndexKey, startOf,
 } from './rows/table-shape.js';
 export type { IndexShape, Shapes, TableShape } from './rows/table-shape.js';
+export { Difference } from './rows/difference.js';
+export { summandsOf } from './rows/summands.js';
 export { Tables } from './rows/tables.js';
 export { NO_EFFECTS, NO_READS } from './rows/transaction.js';
 export type { Others } from './rows/transaction.js';

@@ -13,17 +13,21 @@ import type {
   AccessRule, AppDefinition, Constraint, MutationDefinition, RefusalPolicy, ServerRules,
 } from './definition.js';
 import type {
-  App, ConstraintsOf, MutationOf, QueryOf, ReadTx, ReportOf, TableAmong,
+  App, ConstraintsOf, MutationOf, QueryOf, ReadTx, ReportOf, StorableTables, TableAmong,
 } from './inference.js';
 import * as modelLimits from '../values/limits.js';
 import type { AnySchema } from '../values/schema.js';
 import { TableDefinition } from './table.js';
 import { pairsIndexOf } from '../rows/table-shape.js';
-import type { IndexShape, ListPart, TableShape } from '../rows/table-shape.js';
+import type { CaselessPart, IndexShape, ListPart, TableShape } from '../rows/table-shape.js';
 import { RESERVED, txClass } from '../rows/tx.js';
 
 type Reports<T, R> = { readonly [N in keyof R]: ReportOf<T, R[N]> };
 type Queries<T, Q> = { readonly [N in keyof Q]: QueryOf<T, Q[N]> };
+/** Asks each `UnguardedMutation` whether it has a table to write that gives no rights. */
+type Guarded<Names extends string, RightsTable> = {
+  readonly [N in Names]?: object & { readonly '~mayWrite'?: (tables: RightsTable) => true };
+};
 
 /**
  * Defines an app: its tables, and the mutations that change them. Your page and your server both
@@ -51,7 +55,7 @@ type Queries<T, Q> = { readonly [N in keyof Q]: QueryOf<T, Q[N]> };
 export function defineApp<
   const T extends Record<keyof T, TableAmong<keyof T>>, M extends Record<string, unknown>,
   P extends AnySchema | undefined = undefined, R = unknown, Names extends string = string,
-  Q = unknown, RightsTable extends string = string,
+  Q = unknown, RightsTable extends string = string, NeedsRules extends boolean = false,
 >(options: {
   /** The name of the app, which is sent to every server and peer. */
   readonly name: string;
@@ -69,7 +73,7 @@ export function defineApp<
    */
   readonly accept?: Readonly<Record<number, readonly string[]>> | undefined;
   /** The app's tables by name, each created with {@link table}. */
-  readonly tables: T;
+  readonly tables: T & NoInfer<StorableTables<T>>;
   /**
    * Rules that hold whichever mutation writes. A table's function is asked about each row that an
    * update has written or deleted there, and answers as a `check` does. See docs/build/app.md.
@@ -79,14 +83,15 @@ export function defineApp<
   readonly files?: { readonly bytesMax?: number };
   /** The app's mutations by name, each created with {@link mutation}. */
   readonly mutations: { readonly [N in keyof M]: MutationOf<T, M[N], NoInfer<Names>> }
-    & { readonly [N in Names]?: unknown };
+    & { readonly [N in Names]?: unknown }
+    & NoInfer<Guarded<Names, true extends NeedsRules ? string : RightsTable>>;
   /** Derives a user's rights from rows, in spaces where the token grants the right `ask`. */
   readonly access?: AccessRule<NoInfer<ReadTx<Pick<T, RightsTable & keyof T>>>, RightsTable>;
   /**
    * Declares that another module adds rules with {@link withServerRules}. A server that loads the
    * app without them then refuses to start.
    */
-  readonly needsServerRules?: boolean;
+  readonly needsServerRules?: NeedsRules;
   /** The schema of the value that each tab shares with the others in `space.presence`. */
   readonly presence?: P;
   /** Reports that aggregate many spaces. Run them with `runReport` or `liveReport`. */
@@ -195,26 +200,32 @@ function shapeOf(name: string, definition: unknown, version: number): TableShape
 }
 
 function indexesOf(
-  name: string, parts: readonly (string | ListPart)[], where: string,
+  name: string, parts: readonly (string | ListPart | CaselessPart)[], where: string,
 ): IndexShape[] {
   const what = explain(() => `index '${name}' of ${where}`);
   mustBeName(name, what);
   must(Array.isArray(parts) && parts.length > 0, explain(() => `${what} must be a list of fields`));
   must(parts.length <= modelLimits.indexFieldsMax, explain(() => `${what} has too many fields`));
-  must(new Set(parts).size === parts.length, explain(() => `${what} names a field twice`));
   const [list, second] = parts.filter(isListPart);
   must(second === undefined, explain(() => `${what} has more than one each() or words()`));
-  const fields = parts.filter((part): part is string => !isListPart(part));
+  const fields = parts.flatMap((part) =>
+    (isListPart(part) ? [] : [isCaselessPart(part) ? part.field : part]));
+  must(new Set(fields).size === fields.length, explain(() => `${what} names a field twice`));
   for (const field of [...fields, ...list?.fields ?? []]) mustBeField(field, explain(() => `a field of ${what}`));
-  if (list === undefined) return [{ name, fields }];
+  const caseless = parts.flatMap((part, at) => (isCaselessPart(part) ? [{ ...part, at }] : []));
+  const plain = { name, fields, ...(caseless.length > 0 && { caseless }) };
+  if (list === undefined) return [plain];
   const at = parts.indexOf(list);
-  const index = { name, fields, list: { ...list, at } };
+  const index = { ...plain, list: { ...list, at } };
   if (list.pairs === undefined) return [index];
-  return [index, { name: pairsIndexOf(name), fields, list: { ...list.pairs, at } }];
+  return [index, { ...plain, name: pairsIndexOf(name), list: { ...list.pairs, at } }];
 }
 
 const isListPart = (part: unknown): part is ListPart =>
   typeof part === 'object' && part !== null && 'fields' in part;
+
+const isCaselessPart = (part: unknown): part is CaselessPart =>
+  typeof part === 'object' && part !== null && 'fold' in part;
 
 function definitionOf(name: string, given: unknown): MutationDefinition {
   const where = explain(() => `mutation '${name}'`);

@@ -1,7 +1,7 @@
 import { expectTypeOf, test } from 'vitest';
-import { z } from 'zod';
+import * as z from 'zod';
 import {
-  defineApp, each, mutation, reject, table, type Constraints, type RowOf,
+  caseless, defineApp, each, mutation, reject, table, type Constraints, type RowOf,
 } from '../../index.js';
 
 const Booking = z.object({
@@ -26,6 +26,17 @@ test('unique takes the names of plain indexes', () => {
   table({ schema: Booking, key: 'id', indexes, unique: ['byTag'] });
   // @ts-expect-error: a table without indexes
   table({ schema: Booking, key: 'id', unique: ['id'] });
+});
+
+test('caseless takes a string field, and unless a boolean one', () => {
+  const schema = Booking.extend({ isRemoved: z.boolean().optional() });
+  const byRoom = [caseless('room'), 'hour'] as const;
+  table({ schema, key: 'id', indexes: { byRoom }, unique: [{ index: 'byRoom', unless: 'isRemoved' }] });
+  table({ schema, key: 'id', indexes: { byRoom: [caseless('room')] }, unique: ['byRoom'] });
+  // @ts-expect-error: a number has no letter case
+  table({ schema, key: 'id', indexes: { byHour: [caseless('hour')] } });
+  // @ts-expect-error: a number is no flag
+  table({ schema, key: 'id', indexes: { byRoom }, unique: [{ index: 'byRoom', unless: 'hour' }] });
 });
 
 test('references take fields of the row, and tables of the app', () => {

@@ -3,8 +3,9 @@
  * run/constraints.ts enforces, and which the server's commands read to check stored rows.
  */
 import { explain } from '../../protocol/data/explain.js';
+import { mustKnowOptions } from '../../protocol/data/known-options.js';
 import { PRIMARY } from '../rows/reader.js';
-import type { TableShape } from '../rows/table-shape.js';
+import { plainFirstField, type TableShape } from '../rows/table-shape.js';
 import * as modelLimits from '../values/limits.js';
 import { must, mustBeRecord } from './bad-app.js';
 import type { Constraint, MutationDefinition, TableConstraints } from './definition.js';
@@ -39,18 +40,22 @@ export function constraintsOf(
   for (const [table, { key, unique = [], references = {} }] of Object.entries(tables)) {
     const plainIndexes = shapes.get(table)?.indexes.filter(({ list }) => !list) ?? [];
     must(Array.isArray(unique), explain(() => `unique of table '${table}' must be a list of names of indexes`));
-    for (const name of unique) {
+    for (const given of unique) {
       const what = explain(() => `unique of table '${table}'`);
+      const options = typeof given === 'object' && given !== null ? given : { index: given };
+      mustKnowOptions('unique', options, { index: true, unless: true }, 'bad-app');
+      const { index: name, unless } = options;
+      must(unless === undefined || typeof unless === 'string', explain(() => `\`unless\` in ${what} must be the name of a boolean field`));
       const index = plainIndexes.find((one) => one.name === name);
       must(index !== undefined, explain(() => `${what} names '${name}', which must be one of its indexes, without each() or words()`));
-      of(table, what).unique.push(index);
+      of(table, what).unique.push({ ...index, unless });
     }
     mustBeRecord(references, explain(() => `references of table '${table}'`), modelLimits.tablesMax);
     for (const [field, target] of Object.entries<string>({ ...references })) {
       const what = explain(() => `the reference '${table}.${field}'`);
       const index = field === key ? PRIMARY
-        : plainIndexes.find(({ fields }) => fields[0] === field)?.name;
-      must(index !== undefined, explain(() => `${what} needs an index that begins with its field, without each() or words(). Add one, such as ['${field}']`));
+        : plainIndexes.find((one) => plainFirstField(one) === field)?.name;
+      must(index !== undefined, explain(() => `${what} needs an index that begins with its field as a plain name, and has no each() or words(). Add one, such as ['${field}']`));
       const reference = { table, field, target, index };
       of(table, what).references.push(reference);
       of(target, what).referencedBy.push(reference);

@@ -185,7 +185,10 @@ export interface RowWrite<R = Row> {
 export interface ConstraintContext extends MutationContext {
   /** The name of the space that the row is in. */
   readonly space: string;
-  /** The name of the mutation that has written the row, or `.transact` for `replica.transact`. */
+  /**
+   * The name of the mutation that has written the row. It is `.transact` for `replica.transact`,
+   * `.import` for `oxbow space import`, and `.check` for `oxbow check --from`.
+   */
   readonly mutation: string;
 }
 
@@ -200,9 +203,14 @@ export interface Reference {
   readonly index: string;
 }
 
+export interface UniqueIndex extends IndexShape {
+  /** The field that exempts a row while it is true. */
+  readonly unless: string | undefined;
+}
+
 export interface TableConstraints {
   readonly shape: TableShape;
-  readonly unique: IndexShape[];
+  readonly unique: UniqueIndex[];
   readonly references: Reference[];
   /** The references that have this table as their target. */
   readonly referencedBy: Reference[];

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { z } from 'zod';
+import * as z from 'zod';
 import type { Row } from '../../protocol/index.js';
 import { FIRST_FORM, FORM_TABLE, formAt, formEffect, formIn, formOf, migrateRow } from './form.js';
 import type { TableShape } from '../rows/table-shape.js';

@@ -2,7 +2,7 @@
  * Tests of types: what must compile and what must not. `tsc -p tsconfig.test.json` runs them. It
  * also fails if a line below `@ts-expect-error` compiles.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { expectTypeOf } from 'vitest';
 import { defineApp, mutation, reject, REMOVE, runQuery, table, unchecked } from '../index.js';
 import type {
@@ -136,6 +136,20 @@ export const rowsAndKeys = (tx: Tx<typeof app>): void => {
   tx.room.get('7');
   // @ts-expect-error reason: notes are keyed by bigint.
   tx.note.delete(7);
+};
+
+export const totals = (tx: ReadTx<typeof app>): void => {
+  const slots = tx.booking.index('bySlot');
+  expectTypeOf(slots.groups()).toEqualTypeOf<string[]>();
+  expectTypeOf(slots.get('blue').reverse().skip(1).groups()).toEqualTypeOf<Date[]>();
+  expectTypeOf(slots.sum('floor')).toEqualTypeOf<number>();
+  // @ts-expect-error reason: a room's name is no number.
+  slots.sum('room');
+  // A variable can hold a range with any number of given values.
+  let narrowed = slots.get('blue');
+  if (narrowed.none()) narrowed = slots.get('blue', new Date(0));
+  if (narrowed.none()) narrowed = slots;
+  (narrowed.none() ? slots : slots.get('red')).get('red').limit(1).all();
 };
 
 export const indexes = (tx: ReadTx<typeof app>): void => {

@@ -8,8 +8,10 @@ import type {
   RowWrite, ServerContext,
 } from './definition.js';
 import type { Key } from '../values/key.js';
+import type { Caseless } from './caseless.js';
 import type { Each, Words } from './list-parts.js';
 import type { Steps } from './step-types.js';
+import type { UnlessTemporal } from './temporal-types.js';
 import type { Rejection } from './rejection.js';
 import type { REMOVE } from '../rows/patch.js';
 import type { PutOptions } from '../rows/table-access.js';
@@ -23,12 +25,13 @@ export type KeyField<R> = keyof {
 export type NoIndexes = Readonly<Record<never, never>>;
 
 /** Fields of a row that hold a `V`, if they hold anything. */
-type FieldOf<R, V> = keyof {
+export type FieldOf<R, V> = keyof {
   [F in keyof R as NonNullable<R[F]> extends V ? F : never]: true;
 } & string;
 
 export type IndexPart<R> =
   | KeyField<R>
+  | Caseless<FieldOf<R, string>>
   | Each<FieldOf<R, readonly Key[]>>
   | Words<FieldOf<R, string | readonly string[]>>;
 
@@ -55,6 +58,11 @@ export type AnyTable = TableOf<object, unknown, string, unknown>;
 export interface TableAmong<Names> extends AnyTable {
   readonly references?: { readonly [field: string]: Names };
 }
+/** Asks nothing of the tables `T`, unless their rows contain a Temporal type. @hidden */
+export type StorableTables<T> = {
+  readonly [N in keyof T]: T[N] extends TableOf<infer R, unknown, unknown, unknown>
+    ? UnlessTemporal<R, unknown> : unknown;
+};
 export type AnyTables = { readonly [name: string]: AnyTable };
 
 /** One part of an index prefix: a value of the field, or null if the field is optional. */
@@ -62,10 +70,11 @@ type Part<R, F> = F extends keyof R
   ? Exclude<R[F], undefined> | (undefined extends R[F] ? null : never)
   : Key;
 
-/** Like `Part`, but also for `each()` and `words()`. Null finds the rows without entries. */
+/** Like `Part`, but also for the other parts of an index. Null finds the rows without entries. */
 type EntryPart<R, F> = F extends Words<string> ? string | null
   : F extends Each<infer L extends keyof R & string> ? ElementOf<R[L]> | null
-    : Part<R, F>;
+    : F extends Caseless<infer Field> ? string | Part<R, Field>
+      : Part<R, F>;
 type ElementOf<L> = L extends readonly (infer E)[] ? E : never;
 
 /**
@@ -108,9 +117,8 @@ export interface WordSearch<P extends unknown[], S> {
 /**
  * A range of rows in index order. Methods that narrow the range return a new scan.
  *
- * A scan is lazy: it reads nothing until you call `all`, `first`, `none` or `count`, or loop over
- * it, and a loop that stops early reads only as far as it got. It sees every write made before it
- * is read.
+ * A scan is lazy: it reads nothing until you ask it for rows or a total, and a loop that stops
+ * early reads only as far as it got. It sees every write made before it is read.
  *
  * Ranges include their lower bound and exclude their upper bound. If a bound is only a prefix of
  * the index key, it sorts just before all rows that begin with it. A row that has several entries
@@ -121,44 +129,88 @@ export interface WordSearch<P extends unknown[], S> {
  * has fields before `words()`, pass their values first.
  */
 export interface ScanOf<R, P extends readonly unknown[]> extends Iterable<Readonly<R>> {
-  /** Narrows the scan to the rows whose index key begins with these values. */
-  get(...parts: Prefix<P>): ScanOf<R, P>;
+  /**
+   * Narrows the scan to the rows whose index key begins with these values. Later calls start at the
+   * index's first field again, so they must repeat them, as in `get('blue').from(['blue', 9])`.
+   */
+  get<V extends Prefix<P>>(...parts: V): this & Given<V>;
   /** Like `get`, but the last value only has to match the start of a string: `startsWith('bl')`. */
-  startsWith(...parts: TextPrefix<P>): ScanOf<R, P>;
+  startsWith(...parts: TextPrefix<P>): this;
   /**
    * Narrows the scan to the rows from `low` up to, but not including, `high`. For example,
    * `between(['blue', 9], ['blue', 12])` or `between(['a'], ['c'])`.
    */
-  between(low: Prefix<P>, high: Prefix<P>): ScanOf<R, P>;
+  between(low: Prefix<P>, high: Prefix<P>): this;
   /** Narrows the scan to the rows at or after `low`. */
-  from(low: Prefix<P>): ScanOf<R, P>;
+  from(low: Prefix<P>): this;
   /**
    * Narrows the scan to the rows after all those that begin with `low`, such as the cursor of a
    * page. An empty list leaves out nothing.
    */
-  after(low: Prefix<P>): ScanOf<R, P>;
+  after(low: Prefix<P>): this;
   /**
    * Narrows the scan to the rows before `high`. As in SQL, a row with null in a compared field is
    * left out, unless a lower bound such as `from([null])` asks for it, or `high` is a cursor that
    * ends with a row's key.
    */
-  before(high: Prefix<P>): ScanOf<R, P>;
+  before(high: Prefix<P>): this;
   /** Returns the same range in descending order. */
-  reverse(): ScanOf<R, P>;
+  reverse(): this;
+  /**
+   * Leaves out this many rows, counted from where reading starts, without reading each of them.
+   * Like `OFFSET` in SQL, it applies before `limit`, in whichever order you call them.
+   */
+  skip(rows: number): this;
   /**
    * Returns at most this many rows, counted from where reading starts. You can call `limit` and
    * `reverse` in either order.
    */
-  limit(rows: number): ScanOf<R, P>;
+  limit(rows: number): this;
   /** Returns the rows as an array. */
   all(): Readonly<R>[];
   /** Returns the first row, or undefined if the range is empty. */
   first(): Readonly<R> | undefined;
   /** Returns true if the range is empty. */
   none(): boolean;
-  /** Returns the number of rows in the range. */
+  /** Returns the number of rows in the range, without reading each of them. */
   count(): number;
+  /**
+   * Adds up a field that holds safe integers or bigints, without reading each row. Null and absent
+   * values are left out. If no value is left, the sum is the number 0, even for bigints.
+   *
+   * Errors: `bad-sum` for any other value, and for a sum of numbers that is not a safe integer.
+   */
+  sum<F extends SummedField<R>>(field: F): Sum<R[F]>;
+  /**
+   * Returns the distinct values of the index's next field, in the order of the range. That is its
+   * first field, or the one after those that you passed to `get`. Here, `skip` and `limit` count
+   * values instead of rows.
+   */
+  groups<S>(this: S): GroupOf<S>[];
 }
+
+/** The fields that may hold a number or a bigint. */
+type SummedField<R> = keyof {
+  [F in keyof R as unknown extends R[F] ? F
+    : NonNullable<R[F]> extends number | bigint ? F : never]: true;
+} & keyof R & string;
+
+type Sum<V> = [NonNullable<V>] extends [number] ? number
+  : [NonNullable<V>] extends [bigint] ? bigint | 0 : number | bigint;
+
+/**
+ * Marks the positions for which `get` was given the values `V`. The properties are optional and
+ * never there, so a variable can hold the same range before and after `get`.
+ */
+type Given<V> = { readonly [At in keyof V & `${number}` as `~given${At}`]?: never };
+
+/** The first position that the range `S` has no mark for. */
+type NextPosition<S, Before extends unknown[] = []> = string extends keyof S ? number
+  : `~given${Before['length']}` extends keyof S ? NextPosition<S, [...Before, 0]> : Before['length'];
+
+/** It takes the parts from the range `S`, so `groups` has no say in which ranges are assignable. */
+type GroupOf<S> = S extends { after(low: infer P extends readonly unknown[]): unknown }
+  ? Exclude<P[NextPosition<S> & number], undefined> : never;
 
 /**
  * A table that you can read but not write: `tx.<table>` in a query or a check. Rows are returned by
@@ -447,19 +499,14 @@ export interface ServerRulesOf<T, S> {
   ) => void | Rejection | Hints['write'];
 }
 
-/**
- * A mutation as {@link mutation} returns it, on the tables `T` and with the argument schema `S`.
- *
- * It is a function, because TypeScript looks last at calls that return functions. So it already
- * knows the tables of the app when it checks the mutations. The parameter only carries a type: the
- * names of the app's mutations.
- */
+// This is a function, because TypeScript looks last at calls that return functions. So it already
+// knows the tables of the app when it checks the mutations. The parameter only carries a type: the
+// names of the app's mutations.
+/** A mutation as {@link mutation} returns it, on the tables `T` with the argument schema `S`. */
 export type MutationOf<T, S, Names = string> = (name?: Names) => MutationOptions<T, S>;
 
-/**
- * A report as `report()` returns it: a function, like a mutation. The fields only carry types. `X`
- * has the schema of the arguments and the type of the values.
- */
+// Like a mutation, this is a function. Its fields only carry types.
+/** A report as `report()` returns it. `X` has the schema and the type of the values. */
 export type ReportOf<T, X> = () => { readonly tables?: T; readonly types?: X };
 
 /** A named query as `query()` returns it. `X` has the schema and the type of the result. */
@@ -520,7 +567,8 @@ export type Constraints<A> = ConstraintsOf<TablesIn<A>>;
 /** The names of the mutations of the app `A`. */
 export type MutationName<A> = keyof SchemasIn<A> & string;
 /** The arguments that `mutate.<name>` takes. */
-export type ArgsOf<A, N extends MutationName<A>> = ArgsIn<SchemasIn<A>[N]>;
+export type ArgsOf<A, N extends MutationName<A>> =
+  UnlessTemporal<ArgsIn<SchemasIn<A>[N]>, ArgsIn<SchemasIn<A>[N]>>;
 /** The parameters of `mutate.<name>`. The argument is optional if the schema accepts undefined. */
 export type ArgsListOf<A, N extends MutationName<A>> =
   undefined extends ArgsOf<A, N> ? [args?: ArgsOf<A, N>] : [args: ArgsOf<A, N>];

@@ -1,6 +1,6 @@
 /** `mutation()` defines a mutation. `unchecked()` gives its arguments a type without a check. */
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import type { ArgsIn, MutationOf, MutationOptions } from './inference.js';
+import type { ArgsIn, MutationOf, MutationOptions, ServerRulesOf } from './inference.js';
 import type { Steps, StepsTo } from './step-types.js';
 
 /** Checks the steps `U` against the arguments of the schema `S`. */
@@ -8,9 +8,25 @@ type Upgrade<U, S> = number extends keyof U ? unknown
   : { readonly upgrade?: StepsTo<U, ArgsIn<S>> };
 
 /** What `mutation<Tables>()` returns: a function that defines mutations on the tables `T`. */
-export type DefineMutation<T> = <S = undefined, U extends Steps = Steps>(
-  options: MutationOptions<T, S> & Upgrade<U, S>,
-) => MutationOf<T, S>;
+export type DefineMutation<T> = <
+  S = undefined, U extends Steps = Steps, Rules extends keyof ServerRulesOf<T, S> = never,
+>(
+  options: MutationOptions<T, S> & Upgrade<U, S> & { readonly server?: { [N in Rules]?: unknown } },
+) => 'authorize' extends Rules ? MutationOf<T, S> : UnguardedMutation<T, S>;
+
+/**
+ * A mutation on the tables `T` that has no `server.authorize`. `defineApp` refuses it if all of
+ * them are in `access.tables`, because the server would reject whatever it writes. The property
+ * exists only in the type.
+ */
+export interface UnguardedMutation<T, S> extends MutationOf<T, S> {
+  /** @hidden */
+  readonly '~mayWrite'?: <RightsTable extends string>(tables: RightsTable) =>
+    string extends RightsTable ? true
+      : [keyof T] extends [never] ? true
+        : [keyof T] extends [RightsTable]
+          ? 'This mutation writes to access.tables, so give it a server.authorize.' : true;
+}
 
 /**
  * Defines a mutation outside `defineApp`, for example in a module of its own. Because TypeScript

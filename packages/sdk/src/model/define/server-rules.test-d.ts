@@ -1,6 +1,6 @@
 /** Tests of the types of a mutation's context, and of `withServerRules`. */
 import { expectTypeOf } from 'vitest';
-import { z } from 'zod';
+import * as z from 'zod';
 import { defineApp, mutation, table, withServerRules } from '../index.js';
 import type { MutationContext, ServerContext } from '../index.js';
 

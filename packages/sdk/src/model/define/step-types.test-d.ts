@@ -1,6 +1,6 @@
 /** Tests of the types of `migrate`, `upgrade` and `inverse`. */
 import { expectTypeOf } from 'vitest';
-import { z } from 'zod';
+import * as z from 'zod';
 import { defineApp, mutation, table, unchecked } from '../index.js';
 import type { ArgsOf, Inverse, MutationName } from '../index.js';
 

@@ -8,9 +8,11 @@ import { OxbowError } from '../../protocol/index.js';
 import { explain } from '../../protocol/data/explain.js';
 import { mustKnowOptions } from '../../protocol/data/known-options.js';
 import { must } from './bad-app.js';
-import type { IndexFields, IndexPart, KeyField, NoIndexes, TableOf } from './inference.js';
+import type {
+  FieldOf, IndexFields, IndexPart, KeyField, NoIndexes, TableOf,
+} from './inference.js';
 import type { Steps, StepsTo } from './step-types.js';
-import type { ListPart } from '../rows/table-shape.js';
+import type { CaselessPart, ListPart } from '../rows/table-shape.js';
 import type { AnySchema } from '../values/schema.js';
 
 /**
@@ -19,11 +21,11 @@ import type { AnySchema } from '../values/schema.js';
  */
 export class TableDefinition {
   readonly key: string;
-  readonly indexes: Readonly<Record<string, readonly (string | ListPart)[]>>;
+  readonly indexes: Readonly<Record<string, readonly (string | ListPart | CaselessPart)[]>>;
   readonly schema: AnySchema | undefined;
   readonly migrate: Steps;
   readonly rewind: boolean | undefined;
-  readonly unique: readonly string[] | undefined;
+  readonly unique: readonly UniqueOption<string, string>[] | undefined;
   /** For each field, the name of a table. */
   readonly references: object | undefined;
   /** Set by a feature whose own mutations write this table. */
@@ -60,12 +62,18 @@ interface RewindOption {
 }
 
 /** @inline */
+type UniqueOption<IndexName, Flag> =
+  | IndexName
+  | { readonly index: IndexName; readonly unless?: Flag };
+
+/** @inline */
 interface ConstraintOptions<R, IndexName, Field extends string, Target> {
   /**
    * The names of indexes in which no two rows may have the same values. A row with `null` or no
-   * value in one of the index's fields is exempt. Rejection: `not-unique`.
+   * value in one of the index's fields is exempt. Write `{ index, unless: 'isRemoved' }` to also
+   * exempt the rows in which that flag is true. Rejection: `not-unique`.
    */
-  readonly unique?: readonly NoInfer<IndexName>[];
+  readonly unique?: readonly NoInfer<UniqueOption<IndexName, FieldOf<R, boolean>>>[];
   /**
    * Fields that hold the key of another row, each with the name of that row's table. The field must
    * be the key, or begin an index. Rejections: `reference-missing`, `still-referenced`.
@@ -83,7 +91,7 @@ type References<R, Field extends string, Target> =
 
 /** The names of the indexes without `each()` and `words()`. */
 type PlainIndex<I> = keyof {
-  [N in keyof I as I[N] extends readonly string[] ? N : never]: true;
+  [N in keyof I as I[N] extends readonly (string | CaselessPart)[] ? N : never]: true;
 } & string;
 
 /** Tells `defineApp` which tables the references name, so that it can check that they exist. */
@@ -91,10 +99,10 @@ type Naming<Target> = string extends Target ? unknown
   : { readonly references: { readonly [field: string]: Target } };
 
 interface LooseOptions extends RewindOption {
-  readonly unique?: readonly string[];
+  readonly unique?: readonly UniqueOption<string, string>[];
   readonly references?: object;
   readonly key: string;
-  readonly indexes?: Readonly<Record<string, readonly (string | ListPart)[]>>;
+  readonly indexes?: Readonly<Record<string, readonly (string | ListPart | CaselessPart)[]>>;
   readonly schema?: AnySchema;
   /**
    * The migrations of a table's rows. The key is a version of the app. The function turns a row of

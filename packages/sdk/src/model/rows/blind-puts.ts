@@ -4,12 +4,19 @@
  * erase a later write. The read set can't tell them from the others, because it also has what
  * `has`, the checks, the schema and the constraints have looked up.
  */
-import type { Effect, KeyText } from '../../protocol/index.js';
+import type { Effect, KeyText, Row } from '../../protocol/index.js';
 
 export interface BlindPut extends Effect {
   /** The fields that an `update` has set in the same execution, above all in `server.after`. */
   readonly rewritten?: readonly string[] | undefined;
 }
+
+/**
+ * Returns the fields that a blind put must take over from the present row, because the server has
+ * written them unseen. Undefined stands for a field that the server has removed.
+ */
+export type UnseenFields =
+  (space: string, put: Effect, readPresent: () => Row | undefined) => Row | undefined;
 
 /** Up to this many puts, searching a list takes less time than building a set. */
 const SEARCHES_MAX = 8;
@@ -26,10 +33,14 @@ export class BlindPuts {
     this.#read.push(table, key);
   }
 
-  /** `write` is the object that later writes to the same key change. */
-  notePut(write: Effect): void {
+  /**
+   * `write` is the object that later writes to the same key change. Returns true if it is blind.
+   */
+  notePut(write: Effect): boolean {
     this.#rewritten?.delete(write);
-    if (!this.#hasRead(write)) this.#puts.push(write);
+    const isBlind = !this.#hasRead(write);
+    if (isBlind) this.#puts.push(write);
+    return isBlind;
   }
 
   noteUpdate(write: Effect, patch: object): void {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { z } from 'zod';
+import * as z from 'zod';
 import type { Row } from '../../protocol/index.js';
 import { defineApp, mutation, table, type TableTx } from '../index.js';
 import { failedWith, MODES, runOnce } from '../testing/run-once.js';

@@ -6,6 +6,7 @@
  */
 import type { KeyText, Value } from '../../protocol/index.js';
 import { afterPrefix, prefixText } from '../values/key.js';
+import { overlap, type Range } from './reader.js';
 
 /** What the calls that have narrowed a scan say about null. */
 export interface NullBounds {
@@ -21,6 +22,18 @@ export const holesBelow = (high: readonly Value[], from: KeyText): KeyText[] => 
 
 export const isInHole = (holes: readonly KeyText[], indexKey: KeyText): boolean =>
   holes.some((hole) => indexKey.startsWith(hole));
+
+/** The pieces of the range that lie around its holes. Some may be empty. */
+export function piecesOf(range: Range, holes: readonly KeyText[] | undefined): Range[] {
+  if (holes === undefined) return [range];
+  const pieces: Range[] = [];
+  let rest = range;
+  for (const hole of [...holes].sort()) {
+    pieces.push(overlap(rest, { from: '', to: hole }));
+    rest = overlap(rest, { from: afterPrefix(hole), to: undefined });
+  }
+  return [...pieces, rest];
+}
 
 /**
  * Usually a hole lies at the start of the range or before it, so the range only has to begin later.

@@ -8,8 +8,10 @@
  * Clones share leaves until one side writes (copy on write, as in Rodeh, "B-trees, shadowing, and
  * clones", 2008). A leaf belongs to the map whose `owner` token it has.
  */
-import type { KeyText } from '../../protocol/index.js';
-import type { Range } from './reader.js';
+import type { KeyText, Row } from '../../protocol/index.js';
+import { isEmptyRange, type Range } from './reader.js';
+import { addUpLeaf, TotalsTree, type LeafWithTotals } from './totals/leaf-totals.js';
+import type { Adding } from './totals/total.js';
 
 /**
  * Where the pairs of a leaf come from that is not loaded yet. The leaf is loaded when somebody
@@ -28,11 +30,10 @@ export interface Sleeper<V> {
   within?(field: string, range: Range): Iterable<readonly [key: KeyText, value: V]> | undefined;
 }
 
-export interface Leaf<V> {
+export interface Leaf<V> extends LeafWithTotals<V> {
   readonly owner: object;
   /** In ascending order, each key once. */
   readonly keys: KeyText[];
-  readonly values: V[];
   /** If set, the leaf is not loaded yet: `keys` and `values` are still empty. */
   asleep?: Sleeper<V> | undefined;
 }
@@ -55,6 +56,7 @@ export class OrderedMap<V> {
   #owner: object = {};
   /** True if a clone uses the same two lists. Then they must be copied before a write. */
   #isShared = false;
+  #totals: TotalsTree | undefined;
 
   constructor() {
     this.#leaves = [{ owner: this.#owner, keys: [], values: [] }];
@@ -157,6 +159,43 @@ export class OrderedMap<V> {
     return new MapCursor(this.#leaves, first, { from, to, reverse });
   }
 
+  /** Adds up the rows of the range, and remembers the totals of the leaves that it had to read. */
+  addUp(range: Range, adding: Adding, rowOf: (value: V) => Row): void {
+    if (isEmptyRange(range)) return;
+    const first = this.#leafOf(range.from);
+    const last = this.#lastLeafOf(range);
+    const firstLeaf = this.#leaf(first);
+    const lastLeaf = this.#leaf(last);
+    const start = firstAtOrAfter(firstLeaf.keys, range.from);
+    const end = endIn(lastLeaf.keys, range);
+    if (first === last) return addUpLeaf(firstLeaf, [start, end], adding, rowOf);
+    addUpLeaf(firstLeaf, [start, firstLeaf.keys.length], adding, rowOf);
+    addUpLeaf(lastLeaf, [0, end], adding, rowOf);
+    this.#totals ??= new TotalsTree(this.#leaves.length);
+    this.#totals.addUp(first + 1, last, adding, (index, ofLeaf) => {
+      const leaf = this.#leaf(index);
+      addUpLeaf(leaf, [0, leaf.keys.length], ofLeaf, rowOf);
+    });
+  }
+
+  /** A key near the middle of those in the range. Undefined if it has none. */
+  middle(range: Range): KeyText | undefined {
+    if (isEmptyRange(range)) return undefined;
+    const { from, to } = range;
+    const index = (this.#leafOf(from) + this.#lastLeafOf(range)) >> 1;
+    const { keys } = this.#leaf(index);
+    const start = firstAtOrAfter(keys, from);
+    const end = endIn(keys, range);
+    if (start < end) return keys[(start + end) >> 1];
+    // This leaf has no key of the range, but another one may.
+    const cursor = this.cursor(from, to);
+    return cursor.next() === undefined ? undefined : cursor.key;
+  }
+
+  #lastLeafOf({ to }: Range): number {
+    return to === undefined ? this.#leaves.length - 1 : this.#leafOf(to);
+  }
+
   #leaf(index: number): Leaf<V> {
     return awake(at(this.#leaves, index));
   }
@@ -181,7 +220,11 @@ export class OrderedMap<V> {
     }
     const leaf = this.#leaf(index);
     const owner = this.#owner;
-    if (leaf.owner === owner) return leaf;
+    this.#totals?.forget(index);
+    if (leaf.owner === owner) {
+      leaf.totals &&= undefined;
+      return leaf;
+    }
     return (this.#leaves[index] = { owner, keys: leaf.keys.slice(), values: leaf.values.slice() });
   }
 
@@ -190,6 +233,7 @@ export class OrderedMap<V> {
     const upper = { owner, keys: keys.splice(place), values: values.splice(place) };
     this.#lows.splice(index + 1, 0, at(upper.keys, 0));
     this.#leaves.splice(index + 1, 0, upper);
+    this.#totals = undefined;
   }
 
   /** Joins the leaf with the next one if the result is not too full for more keys. */
@@ -203,6 +247,7 @@ export class OrderedMap<V> {
     values.push(...upper.values);
     this.#lows.splice(index + 1, 1);
     this.#leaves.splice(index + 1, 1);
+    this.#totals = undefined;
   }
 }
 
@@ -260,6 +305,9 @@ export class MapCursor<V> {
     return true;
   }
 }
+
+const endIn = (keys: readonly KeyText[], { to }: Range): number =>
+  (to === undefined ? keys.length : firstAtOrAfter(keys, to));
 
 /** Loads the leaf in place, so that clones that share it need not load it again. */
 function awake<V>(leaf: Leaf<V>): Leaf<V> {

@@ -7,6 +7,7 @@
  * form in a bundle, because nobody knows who will read the file.
  */
 import { copyCommit } from '../../protocol/data/copy-commit.js';
+import { namesNeeded } from '../../protocol/data/needs-codes.js';
 import { withheld } from '../../protocol/data/withheld.js';
 import type { CommitEntry, Effect, Outcome, Row } from '../../protocol/index.js';
 import { MadeEntry } from '../../protocol/wire/made-entry.js';
@@ -37,9 +38,14 @@ export function publicEntry(entry: CommitEntry): CommitEntry {
 export const hasPrivateDetails = ({ id, outcome, effects }: CommitEntry): boolean =>
   isPrivate(outcome) || (id.replica === 'lifter' && effects.some(isDetailRow));
 
-/** `ALREADY_DONE` quotes nothing, and its author would list it as a conflict without the detail. */
+/**
+ * Two details quote nothing, and an author can't always find them alone. Without its detail,
+ * `ALREADY_DONE` would be listed as a conflict. And the commit of a needed update may arrive later,
+ * because it can be in another space.
+ */
 const isPrivate = (outcome: Outcome): boolean =>
-  outcome.kind === 'rejected' && outcome.detail !== undefined && !sameValue(outcome, ALREADY_DONE);
+  outcome.kind === 'rejected' && outcome.detail !== undefined && !sameValue(outcome, ALREADY_DONE)
+    && !namesNeeded(outcome);
 
 const publicOutcome = (outcome: Outcome): Outcome =>
   (outcome.kind === 'rejected' && isPrivate(outcome)

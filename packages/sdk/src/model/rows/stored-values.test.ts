@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { z } from 'zod';
+import * as z from 'zod';
 import type { Row, Value } from '../../protocol/index.js';
 import { migrateRow } from '../define/form.js';
 import { keyText } from '../values/key.js';

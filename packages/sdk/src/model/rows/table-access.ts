@@ -57,7 +57,11 @@ export class TableAccess {
     if (options !== undefined) mustKnowOptions('put', options, { overwrite: true });
     this.#stepToWrite();
     const write = this.#store(row);
-    if (options?.overwrite !== true) this.#part.transaction.putWatch?.notePut(write);
+    const { transaction } = this.#part;
+    if (options?.overwrite === true || transaction.putWatch?.notePut(write) !== true) return;
+    const unseen = transaction.call?.unseenFields?.(
+      transaction.space, write, () => this.#part.rowBefore(write.key));
+    if (unseen !== undefined) this.#store(workingCopy(patched(write.row, unseen)));
   }
 
   insert(row: object): void {
@@ -80,8 +84,7 @@ export class TableAccess {
     const patch = changesIn(given, name);
     // A schema may write into its input. Freezing the row would also stop that, but V8 needs three
     // times as long to turn frozen arrays into JSON, and the row's commit may not be saved yet.
-    const row: Fields = { ...(schema ? workingCopy(old) : old), ...patch };
-    for (const named in patch) if (row[named] === undefined) Reflect.deleteProperty(row, named);
+    const row = patched(schema ? workingCopy(old) : old, patch);
     if (keyText(row[field]) !== text) {
       throw new OxbowError('bad-row', explain(() => `Cannot write to '${name}': an update cannot change its '${field}'.`));
     }
@@ -102,14 +105,20 @@ export class TableAccess {
   }
 
   index(name: string): Scan {
-    const { shape } = this.#part;
+    const scan = TableAccess.asStored(this, name);
+    this.#part.mustHaveNoFailedRow();
+    return scan;
+  }
+
+  /** Like `index`, but a row whose step has failed stops only a scan that returns it. */
+  static asStored(table: TableAccess, name: string): Scan {
+    const { shape } = table.#part;
     const index = shape.indexes.find((candidate) => candidate.name === name);
     if (index === undefined) {
       throw new OxbowError('bad-query', explain(() => `Table '${shape.name}' has no index '${name}'.`));
     }
-    this.#part.mustHaveNoFailedRow();
-    const { fields, list } = index;
-    return new Scan(this.#part, { name, parts: fields.length + (list ? 2 : 1), list });
+    const { fields, list, caseless } = index;
+    return new Scan(table.#part, { name, parts: fields.length + (list ? 2 : 1), list, caseless });
   }
 
   #stepToWrite(): void {
@@ -168,20 +177,22 @@ export class TableAccess {
   }
 
   #replacedBy(row: Value): Row | undefined {
-    const { shape, transaction } = this.#part;
     let key: KeyText;
     try {
-      key = keyOfRow(shape, Object(row));
+      key = keyOfRow(this.#part.shape, Object(row));
     } catch {
       // A row without a proper key replaces nothing, and the caller refuses it.
       return undefined;
     }
-    const present = this.#part.row(key);
-    if (present !== undefined) return present;
     // The mutation may have deleted the row itself.
-    transaction.readKey(shape.name, key);
-    return transaction.reader.row(shape.name, key);
+    return this.#part.row(key) ?? this.#part.rowBefore(key);
   }
+}
+
+function patched(old: Row | null, patch: Fields): Fields {
+  const row: Fields = { ...old, ...patch };
+  for (const named in patch) if (row[named] === undefined) Reflect.deleteProperty(row, named);
+  return row;
 }
 
 const UNCLEAR = [

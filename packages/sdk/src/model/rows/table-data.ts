@@ -8,9 +8,12 @@ import type { KeyText, PageRow, Row } from '../../protocol/index.js';
 import { OrderedMap, pairsOf } from './ordered-map.js';
 import type { MapCursor, Sleeper } from './ordered-map.js';
 import { ALL, covers, Hits, PARTS_MAX, PRIMARY } from './reader.js';
-import type { IndexHit, Range } from './reader.js';
-import { indexKeyOf, indexKeysOf, indexKeyWithin, sameIndexKey } from './table-shape.js';
+import type { IndexHit, Range, Summand } from './reader.js';
+import {
+  indexKeyOf, indexKeysOf, indexKeyWithin, plainFirstField, sameIndexKey,
+} from './table-shape.js';
 import type { IndexShape, ListIndex } from './table-shape.js';
+import { MapSummand, rowOfHit } from './summands.js';
 
 interface IndexTree {
   readonly shape: IndexShape;
@@ -73,6 +76,12 @@ export class TableData {
     this.#rows.delete(key);
   }
 
+  /** Puts the row, or deletes the key if there is no row. */
+  set(key: KeyText, row: Row | null | undefined): void {
+    if (row) this.put(key, row, this.row(key));
+    else this.delete(key, this.row(key));
+  }
+
   /** Makes a table of these rows. They must be in ascending order of their keys. */
   static load(
     indexes: readonly IndexShape[], entries: Iterable<PageRow>,
@@ -120,13 +129,12 @@ export class TableData {
    * use. Errors: `bad-query` for an unknown index.
    */
   scan(index: string, range: Range, reverse: boolean): Hits {
-    const { from, to } = range;
-    if (index === PRIMARY) return new RowHits(this.#rows.cursor(from, to, reverse));
+    if (index === PRIMARY) return new RowHits(this.#rows, range, reverse);
     const tree = this.#indexes.find(({ shape }) => shape.name === index);
     if (tree === undefined) throw new OxbowError('bad-query', explain(() => `There is no index '${index}'.`));
     if (tree.words) return tree.words.scan(range, reverse, this.#rows);
     const part = tree.parts.find((one) => covers(one.range, range)) ?? this.#look(tree, range);
-    return new PartHits(part.hits.cursor(from, to, reverse));
+    return new PartHits(part.hits, range, reverse);
   }
 
   #look(tree: IndexTree, range: Range): IndexPart {
@@ -145,7 +153,7 @@ export class TableData {
 
 function loadPart(shape: IndexShape, rows: OrderedMap<Row>, range: Range): IndexPart {
   const hits: IndexHit[] = [];
-  const [field = ''] = shape.fields;
+  const field = plainFirstField(shape);
   for (const leaf of rows.leaves) {
     if (shape.list) {
       for (const [key, row] of pairsOf(leaf)) {
@@ -153,7 +161,8 @@ function loadPart(shape: IndexShape, rows: OrderedMap<Row>, range: Range): Index
       }
       continue;
     }
-    for (const [key, row] of leaf.asleep?.within?.(field, range) ?? pairsOf(leaf)) {
+    const found = field === undefined ? undefined : leaf.asleep?.within?.(field, range);
+    for (const [key, row] of found ?? pairsOf(leaf)) {
       const indexKey = indexKeyWithin(shape, range, row, key);
       if (indexKey === undefined) continue;
       // V8 joins a concatenated string only when a char is read. Read one now, which halves the
@@ -202,11 +211,13 @@ const indexKeyInPart = (
 
 /** Rows in the order of the table itself, where the index key of a row is its primary key. */
 class RowHits extends Hits {
+  readonly #rows: OrderedMap<Row>;
   readonly #cursor: MapCursor<Row>;
 
-  constructor(cursor: MapCursor<Row>) {
+  constructor(rows: OrderedMap<Row>, { from, to }: Range, reverse: boolean) {
     super();
-    this.#cursor = cursor;
+    this.#rows = rows;
+    this.#cursor = rows.cursor(from, to, reverse);
   }
 
   take(): IndexHit | undefined {
@@ -215,17 +226,32 @@ class RowHits extends Hits {
     const { key } = this.#cursor;
     return { indexKey: key, key, row };
   }
+
+  override summands(): readonly Summand[] {
+    return [new MapSummand(this.#rows, (row) => row)];
+  }
 }
 
 export class PartHits extends Hits {
-  readonly #cursor: MapCursor<IndexHit>;
+  readonly #hits: OrderedMap<IndexHit>;
+  readonly #range: Range;
+  readonly #reverse: boolean;
+  /** Undefined until the first hit is taken, because a total needs none. */
+  #cursor: MapCursor<IndexHit> | undefined;
 
-  constructor(cursor: MapCursor<IndexHit>) {
+  constructor(hits: OrderedMap<IndexHit>, range: Range, reverse: boolean) {
     super();
-    this.#cursor = cursor;
+    this.#hits = hits;
+    this.#range = range;
+    this.#reverse = reverse;
   }
 
   take(): IndexHit | undefined {
+    this.#cursor ??= this.#hits.cursor(this.#range.from, this.#range.to, this.#reverse);
     return this.#cursor.next();
+  }
+
+  override summands(): readonly Summand[] {
+    return [new MapSummand(this.#hits, rowOfHit)];
   }
 }

@@ -5,13 +5,17 @@
 import type { KeyText, Row } from '../../protocol/index.js';
 import { failedRowsOf, failedVersion, hasFailedHere, type FailedRow } from './failed-rows.js';
 import { OrderedMap } from './ordered-map.js';
+import type { Range, Summand } from './reader.js';
 import { TableData } from './table-data.js';
 import type { TableShape } from './table-shape.js';
+import { Difference } from './difference.js';
+import { summandsOf } from './summands.js';
 import type { Transaction, Write } from './transaction.js';
 import { freezeRow } from '../values/freeze.js';
 
 /** The rows that the transaction itself has written to the table, sorted for scans. */
 export interface Ordered {
+  /** It sorts only those indexes that a scan reads. */
   readonly rows: TableData;
   /**
    * The keys of all rows that the transaction has written or deleted. A scan skips older rows with
@@ -31,6 +35,8 @@ export class TablePart {
   #others: Map<KeyText, Write> | undefined;
   /** Undefined until the first scan that follows a write. Most executions never need it. */
   #ordered: Ordered | undefined;
+  /** Undefined until the first total that follows a write. */
+  #difference: Difference | undefined;
   #failed: readonly FailedRow[] | undefined;
 
   constructor(transaction: Transaction, shape: TableShape) {
@@ -41,7 +47,11 @@ export class TablePart {
   row(key: KeyText): Row | undefined {
     this.transaction.step();
     const own = this.#own(key);
-    if (own !== undefined) return own.row ?? undefined;
+    return own === undefined ? this.rowBefore(key) : own.row ?? undefined;
+  }
+
+  /** The row as it was before the transaction. */
+  rowBefore(key: KeyText): Row | undefined {
     this.transaction.readKey(this.shape.name, key);
     return this.transaction.reader.row(this.shape.name, key);
   }
@@ -91,37 +101,49 @@ export class TablePart {
       known.row = row;
     }
     if (this.#ordered !== undefined) addTo(this.#ordered, key, row);
+    if (this.#difference !== undefined) this.#note(this.#difference, write);
     return write;
   }
 
-  /**
-   * The writes so far, for a scan. Later writes do not change this copy. Undefined if there are no
-   * writes.
-   */
+  /** The writes so far, for a scan. Later writes change it. Undefined if there are no writes. */
   ownRows(): Ordered | undefined {
-    if (this.#first === undefined) return undefined;
-    const { rows, hidden } = (this.#ordered ??= this.#order(this.#first));
-    return { rows: rows.clone(), hidden: hidden.clone() };
+    if (this.#first === undefined || this.#ordered !== undefined) return this.#ordered;
+    const ordered: Ordered = {
+      rows: TableData.load(this.shape.indexes, []),
+      hidden: new OrderedMap<true>(),
+    };
+    for (const { key, row } of this.#writes()) addTo(ordered, key, row);
+    return (this.#ordered = ordered);
+  }
+
+  /** The rows of the range with the writes so far, for a total. It records no read. */
+  summands(index: string, range: Range): readonly Summand[] {
+    const { transaction: { reader }, shape } = this;
+    const below = summandsOf(reader.scan(shape.name, index, range, false));
+    if (this.#first === undefined) return below;
+    if (this.#difference === undefined) {
+      const difference = new Difference(shape.indexes);
+      for (const write of this.#writes()) this.#note(difference, write);
+      this.#difference = difference;
+    }
+    return this.#difference.over(below, index, range);
+  }
+
+  /** The replaced row stays out of the read set, because it only counts if it is in the range. */
+  #note(difference: Difference, { table, key, row }: Write): void {
+    difference.set(key, row ?? undefined, this.transaction.reader.row(table, key));
+  }
+
+  #writes(): readonly Write[] {
+    return this.#first === undefined ? [] : [this.#first, ...this.#others?.values() ?? []];
   }
 
   #own(key: KeyText): Write | undefined {
     return this.#first?.key === key ? this.#first : this.#others?.get(key);
   }
-
-  #order(first: Write): Ordered {
-    const ordered: Ordered = {
-      rows: TableData.empty(this.shape.indexes),
-      hidden: new OrderedMap<true>(),
-    };
-    addTo(ordered, first.key, first.row);
-    for (const { key, row } of this.#others?.values() ?? []) addTo(ordered, key, row);
-    return ordered;
-  }
 }
 
-function addTo(ordered: Ordered, key: KeyText, row: Row | null): void {
-  ordered.hidden.set(key, true);
-  const { rows } = ordered;
-  if (row === null) rows.delete(key, rows.row(key));
-  else rows.put(key, row, rows.row(key));
+function addTo({ rows, hidden }: Ordered, key: KeyText, row: Row | null): void {
+  hidden.set(key, true);
+  rows.set(key, row);
 }

@@ -14,7 +14,7 @@ import type { IndexShape, Shapes } from './table-shape.js';
 const NO_ROWS = TableData.empty([]);
 
 /** A device has another kind of table for many rows (replica/disk/paged-table.ts). */
-export interface Table extends Omit<TableData, 'clone'> {
+export interface Table extends Omit<TableData, 'clone' | 'set'> {
   clone(): Table;
 }
 

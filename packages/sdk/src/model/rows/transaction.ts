@@ -10,7 +10,8 @@ import { OxbowError } from '../../protocol/index.js';
 import { withCure } from '../../protocol/data/with-cure.js';
 import { explain } from '../../protocol/data/explain.js';
 import type { Effect, KeyText, Row, Update } from '../../protocol/index.js';
-import { BlindPuts, type BlindPut } from './blind-puts.js';
+import type { Answers } from './answers.js';
+import { BlindPuts, type BlindPut, type UnseenFields } from './blind-puts.js';
 import { Chance } from './chance.js';
 import * as modelLimits from '../values/limits.js';
 import type { RangeRead, Reader, ReadSet } from './reader.js';
@@ -28,6 +29,7 @@ export interface Call {
   readonly dev?: boolean | undefined;
   /** See `Invocation`. */
   readonly findsBlindPuts?: boolean | undefined;
+  readonly unseenFields?: UnseenFields | undefined;
   /**
    * Only in `transact` and in calls with an idempotency key. Returns a name for the next job of
    * this kind. Other work never gets that name, and the same work gets it again at each run.
@@ -94,6 +96,10 @@ export class Transaction {
   inserted: number[] | undefined;
   /** False during `server.after`, whose rows no device has shown as pending. */
   notesInserts = true;
+  /** In a query, the rows of the last `all()`, which most queries return. */
+  lastListed: readonly Row[] | undefined;
+  /** Set once the writes are complete and constraint functions run. The keys name ranges. */
+  answers: Map<string, Answers> | undefined;
   readonly space: string;
   #seen: Map<TableShape, SeenRows> | undefined;
   #phase: Phase = 'reading';
@@ -287,6 +293,7 @@ export class Transaction {
     this.#writes = undefined;
     this.#blindPuts = undefined;
     this.#seen = undefined;
+    this.answers = undefined;
     this.#units = 0;
     this.inserted = undefined;
     this.notesInserts = true;

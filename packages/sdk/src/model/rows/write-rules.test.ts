@@ -1,7 +1,7 @@
 /** Draws schemas, stored rows and writes, and compares each result with a model of the rules. */
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { z } from 'zod';
+import * as z from 'zod';
 import { runs } from '../../../../../test/chance.js';
 import type { Row, Value } from '../../protocol/index.js';
 import { keyText } from '../values/key.js';

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { z } from 'zod';
+import * as z from 'zod';
 import type { ReplicaId, Row, SpaceId } from '../../protocol/index.js';
 import type { RowWrite } from '../define/definition.js';
 import type { Constraints } from '../define/inference.js';
-import { defineApp, each, execute, mutation, reject, table, Tables, unchecked } from '../index.js';
+import { caseless, defineApp, each, execute, mutation, reject, table, Tables, unchecked } from '../index.js';
 import type { AppDefinition, Execution, MutationOptions, Reader, Tx } from '../index.js';
 import { FAILED_KEY, hashOfRow, MIGRATION_TABLE } from '../rows/failed-rows.js';
 import { keyText } from '../values/key.js';
@@ -46,8 +46,8 @@ const [HOME, AWAY] = ['home', 'away'] as [SpaceId, SpaceId];
 const blue = (id: string, hour: number | null, more = {}) => ({ id, room: 'blue', hour, ...more });
 const ROWS = { room: [{ id: 'blue' }, { id: 'red' }], booking: [blue('nine', 9), blue('ten', 10)] };
 const rejected = (code: string, detail?: unknown) => ({ kind: 'rejected', code, detail });
-const NOT_UNIQUE = rejected('not-unique', { table: 'booking', index: 'bySlot' });
-const NO_ROOM = rejected('reference-missing', { table: 'booking', field: 'room' });
+const NOT_UNIQUE = rejected('not-unique', expect.objectContaining({ table: 'booking', index: 'bySlot', fields: ['room', 'hour'] }));
+const NO_ROOM = rejected('reference-missing', expect.objectContaining({ table: 'booking', field: 'room', fields: ['room'] }));
 const APPLIED = { kind: 'applied' };
 // reason: any text can be the ID of a replica.
 const update = { id: { replica: 'r' as ReplicaId, seq: 1 }, name: 'act', version: 1, args: {}, at: 5 };
@@ -116,6 +116,12 @@ describe('unique', () => {
     expect(outcome).toEqual(APPLIED);
   });
 
+  test('does not tell the key of a row in another space, which the author may be unable to read', () => {
+    const apply: Apply = (tx) => tx.in(AWAY).booking.update('ten', { hour: 9 });
+    expect(run({ spaces: () => [AWAY], apply }, { away: ROWS }).outcome)
+      .toEqual(rejected('not-unique', { table: 'booking', index: 'bySlot', fields: ['room', 'hour'] }));
+  });
+
   test('compares values as the index does', () => {
     const rows = { ...ROWS, booking: [blue('zero', 0)] };
     expect(run((tx) => tx.booking.put(blue('new', -0)), { rows }).outcome).toEqual(NOT_UNIQUE);
@@ -131,7 +137,7 @@ describe('references', () => {
 
   test('refuses to delete a row that others name, and names their table', () => {
     expect(run((tx) => tx.room.delete('blue')).outcome)
-      .toEqual(rejected('still-referenced', { table: 'booking', field: 'room' }));
+      .toEqual(rejected('still-referenced', { table: 'booking', field: 'room', target: 'room', key: 'blue', fields: ['id'] }));
   });
 
   test('accepts the writes in any order', () => {
@@ -158,9 +164,9 @@ describe('references', () => {
     const rows = { ...ROWS, photo: [{ room: 'red' }] };
     const detail = { table: 'photo', field: 'room' };
     expect(run((tx) => tx.photo.put({ room: 'green' })).outcome)
-      .toEqual(rejected('reference-missing', detail));
+      .toEqual(rejected('reference-missing', { ...detail, key: 'green', fields: ['room'] }));
     expect(run((tx) => tx.room.delete('red'), { rows }).outcome)
-      .toEqual(rejected('still-referenced', detail));
+      .toEqual(rejected('still-referenced', { ...detail, target: 'room', key: 'red', fields: ['id'] }));
   });
 
   test('works within one table, where a row may name itself', () => {
@@ -464,6 +470,10 @@ describe('defineApp', () => {
   test.each<[object, object | undefined, string]>([
     [{ unique: ['bySlot'] }, undefined, "names 'bySlot', which must be one of its indexes"],
     [{ unique: ['byTag'] }, undefined, 'without each() or words()'],
+    [{ unique: [{ index: 'byRoom', except: 'isPaid' }] }, undefined, 'except'],
+    [{ unique: [{ index: 'byRoom', unless: true }] }, undefined, 'must be the name of a boolean field'],
+    [{ indexes: { byRoom: [caseless('room'), 'room'] } }, undefined, 'names a field twice'],
+    [{ indexes: { byRoom: [caseless('room')] }, references: { room: 'room' } }, undefined, 'as a plain name'],
     [{ unique: 'byRoom' }, undefined, 'must be a list of names'],
     [{ references: { room: 'room' } }, undefined, "needs an index that begins with its field"],
     [{ references: { hour: 'rooms' } }, undefined, "names the table 'rooms', which the app doesn't have"],

@@ -1,4 +1,4 @@
-import { z } from 'zod';
+import * as z from 'zod';
 import { describe, expect, it } from 'vitest';
 import { defineApp, execute, mutation, parseArgs, reject, table, Tables, unchecked } from '../index.js';
 import type { Execution, Invocation, MutationOptions } from '../index.js';

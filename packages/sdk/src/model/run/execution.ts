@@ -2,7 +2,7 @@
 import type { Effect, Outcome, SpaceId, Update, Value } from '../../protocol/index.js';
 import type { ServerContext, SpacesOf } from '../define/definition.js';
 import type { ParsedArgs } from './parse-args.js';
-import type { BlindPut } from '../rows/blind-puts.js';
+import type { BlindPut, UnseenFields } from '../rows/blind-puts.js';
 import type { ReadSet } from '../rows/reader.js';
 import type { Rejection } from '../define/rejection.js';
 import type { Others, Transaction } from '../rows/transaction.js';
@@ -97,6 +97,8 @@ export interface Invocation {
   readonly isBehind?: boolean | undefined;
   /** True if the result must have its `blindPuts`, which a rebase doesn't need. */
   readonly findsBlindPuts?: boolean | undefined;
+  /** Only the server has it, and it needs `findsBlindPuts`. */
+  readonly unseenFields?: UnseenFields | undefined;
   /** This gets the error that makes the update fail with `mutation-failed`. */
   readonly onThrown?: ((error: unknown) => void) | undefined;
   /**

@@ -34,7 +34,7 @@ export const isCorrection = ({ table, row }: Effect): boolean =>
 
 /** The key of the row that lists what stand-ins have made for the insert that an edit names. */
 export const standInKey = (edit: EditedRow): KeyText =>
-  correctionKey(`${updateKey(edit)} ${quickHash(edit.space)}`);
+  correctionKey(`${updateKey(edit)} ${edit.at} ${quickHash(edit.space)}`);
 
 /** Calls `meet` for the rows that the update of this run may edit. */
 export function forEachUsedRow(
@@ -91,9 +91,12 @@ export function wasMadeByStandIn(edit: EditedRow, rows: Pick<Reader, 'row'>): bo
 
 /** True if the committed insert has surely made this row. `rows` are those of its home. */
 export function wasMade(edit: EditedRow, rows: Pick<Reader, 'row'>): boolean {
-  const { made } = rows.row(OUTCOME_TABLE, correctionKey(updateKey(edit))) ?? {};
+  const { made, insertedAt } = rows.row(OUTCOME_TABLE, correctionKey(updateKey(edit))) ?? {};
   const { seq = 0 } = rows.row(OUTCOME_TABLE, correctionKey(edit.replica)) ?? {};
-  return Array.isArray(made) ? hasHash(made, edit.row) : !edit.needsProof && edit.seq > Number(seq);
+  const isAsShown = !edit.needsProof && edit.seq > Number(seq);
+  if (!Array.isArray(made)) return isAsShown;
+  // A correction with another time is that of a copy's update, which proves nothing.
+  return hasHash(made, edit.row) && (isAsShown || insertedAt === edit.at);
 }
 
 /**

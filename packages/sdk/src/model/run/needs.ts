@@ -11,6 +11,7 @@
  */
 import { byReplica, updateKey } from '../../protocol/index.js';
 import { refusalsMax } from '../../protocol/data/limits.js';
+import { NEEDS_CODES } from '../../protocol/data/needs-codes.js';
 import { isSameOutcome } from '../../protocol/wire/returning.js';
 import type {
   CommitEntry, LedgerLine, Needs, Outcome, ReplicaId, UpdateId,
@@ -24,15 +25,11 @@ import { ROW_NOT_INSERTED } from './inserted-rows.js';
  */
 export type Standing = 'stands' | 'refused' | 'unknown' | 'changed';
 
-const CODES = {
-  reject: 'dependency-refused', review: 'dependency-review', unknown: 'dependency-unknown',
-  changed: 'undo-outdated',
-} as const;
 export const APPLIED: Outcome = Object.freeze({ kind: 'applied' });
 
 /** True for the rejection of an undo that was made for another result than its update has got. */
 export const isOutdatedUndo = (outcome?: { kind: string; code?: string }): boolean =>
-  outcome?.code === CODES.changed || outcome?.code === ROW_NOT_INSERTED;
+  outcome?.code === NEEDS_CODES.changed || outcome?.code === ROW_NOT_INSERTED;
 
 /** What the outcome of the update `id` means for another update, which has these `needs`. */
 export function standingWith(id: UpdateId, outcome: Outcome, needs?: Needs): Standing {
@@ -60,7 +57,7 @@ export function refusalByNeeds(
 export function refusal(
   { policy }: Needs, standing: Exclude<Standing, 'stands'>, { replica, seq }: UpdateId,
 ): Outcome {
-  const code = CODES[standing === 'refused' ? policy : standing];
+  const code = NEEDS_CODES[standing === 'refused' ? policy : standing];
   return { kind: 'rejected', code, detail: { replica, seq } };
 }
 

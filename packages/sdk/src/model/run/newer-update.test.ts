@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { z } from 'zod';
+import * as z from 'zod';
 import { defineApp, mutation, unchecked } from '../internal.js';
 import type { AnySchema } from '../values/schema.js';
 import { canRunFaithfully } from './newer-update.js';

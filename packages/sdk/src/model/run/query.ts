@@ -4,6 +4,7 @@ import type { App, ReadTx } from '../define/inference.js';
 import { Transaction } from '../rows/transaction.js';
 import type { Reader, ReadSet } from '../rows/reader.js';
 import type { TxCore } from '../rows/tx.js';
+import { freezeResult } from '../values/freeze.js';
 
 export interface QueryRun<R> {
   readonly result: R;
@@ -38,14 +39,18 @@ export type Observed<R> =
 
 /**
  * Like `runQuery`, but returns an error of `fn` instead of throwing it, together with what `fn` had
- * read before. When these rows change, it is worth running `fn` again.
+ * read before. When these rows change, it is worth running `fn` again. With `isShared`, the result
+ * is frozen.
  */
 export function observe<R>(
-  app: AppDefinition, reader: Reader, fn: (tx: TxCore) => R,
+  app: AppDefinition, reader: Reader, fn: (tx: TxCore) => R, isShared = false,
 ): Observed<R> {
   const transaction = new Transaction(reader, undefined);
   try {
-    return { ok: true, result: fn(new app.Tx(transaction)), reads: transaction.reads() };
+    const result = fn(new app.Tx(transaction));
+    const reads = transaction.reads();
+    if (isShared) freezeResult(result, transaction.lastListed);
+    return { ok: true, result, reads };
   } catch (error) {
     return { ok: false, error, reads: transaction.reads() };
   } finally {

@@ -97,6 +97,14 @@ describe('copyValue', () => {
     for (const [value, message] of named) expect(() => copyValue(value)).toThrow(message);
   });
 
+  it('advises a number for the moments of Temporal, and text for its other values', () => {
+    const { Instant, PlainDate, ZonedDateTime } = Temporal;
+    for (const at of [new Instant(0n), new ZonedDateTime(0n, 'Europe/Berlin')]) {
+      expect(() => copyValue({ at })).toThrow(". Use its epochMilliseconds, which sort by time. It is in the field 'at'.");
+    }
+    expect(() => copyValue(new PlainDate(2030, 1, 31))).toThrow(/an instance of PlainDate\. Use .* text for all else\.$/);
+  });
+
   it('refuses a property with a symbol as its name, in development', () => {
     const value = { a: [{ [Symbol('s')]: 1 }] };
     expect(() => copyValue(value, true)).toThrow(expect.objectContaining({ code: 'bad-value' }));

@@ -55,10 +55,16 @@ function freezePart(part: unknown): void {
   Object.freeze(part);
 }
 
-/** Freezes as much of a query's result as it can, and never throws. */
-export function freezeResult(result: unknown): void {
+/**
+ * Freezes as much of a query's result as it can, and never throws. `frozenRows` saves time if the
+ * result is a list of exactly these rows, because asking whether an object is frozen is slow.
+ */
+export function freezeResult(result: unknown, frozenRows?: readonly object[]): void {
   try {
-    freezeValue(result);
+    const hasOnlyThese = Array.isArray(result) && result.length === frozenRows?.length
+      && frozenRows.every((row, at) => row === result[at]);
+    if (hasOnlyThese) Object.freeze(result);
+    else freezeValue(result);
   } catch {
     // A getter or proxy that throws, or a very long chain, is a valid result, too.
   }

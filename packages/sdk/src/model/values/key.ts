@@ -124,6 +124,14 @@ export function fieldText(value: Value): KeyText {
 export const partText = (value: Value): KeyText =>
   (typeof value === 'string' ? stringText(value, Infinity) : keyText(value ?? null));
 
+/** The text of the first `count` parts of an index key. */
+export const prefixOf = (indexKey: KeyText, count: number): KeyText =>
+  indexKey.split(SEPARATOR, count).join(SEPARATOR);
+
+/** The value of one part of an index key. Errors: `bad-key` if it has no such part. */
+export const partAt = (indexKey: KeyText, at: number): Key =>
+  keyValue(indexKey.split(SEPARATOR)[at] ?? '');
+
 /** The first text after all texts that begin with these parts. */
 export const afterPrefix = (prefix: KeyText): KeyText => prefix + AFTER_SEPARATOR;
 

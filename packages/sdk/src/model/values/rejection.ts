@@ -21,6 +21,7 @@ export class Rejection {
     this.detail = detail;
   }
 
+  /** @hidden */
   static [Symbol.hasInstance](value: unknown): value is Rejection {
     return typeof value === 'object' && value !== null && MARK in value;
   }

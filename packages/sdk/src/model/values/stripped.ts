@@ -58,7 +58,7 @@ export function withStripped(
   if (!isObject(output) || !mayLack(output, input)) return output;
   if (!hasFields(output)) return withStrippedInItems(output, input, isKept, path);
   if (!hasFields(input)) return output;
-  let whole = output;
+  const changed: [name: string, value: Value][] = [];
   for (const name in input) {
     const given = input[name];
     const valid = output[name];
@@ -66,9 +66,9 @@ export function withStripped(
     const inner = [...path, name];
     const value = Object.hasOwn(output, name) ? withStripped(valid, given, isKept, inner)
       : isKept(inner, given, input) ? given : valid;
-    if (!Object.is(value, valid)) whole = { ...whole, [name]: value };
+    if (!Object.is(value, valid)) changed.push([name, value]);
   }
-  return whole;
+  return changed.length === 0 ? output : { ...output, ...Object.fromEntries(changed) };
 }
 
 function withStrippedInItems(

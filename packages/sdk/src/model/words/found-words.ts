@@ -1,5 +1,6 @@
 /** Splits the rows of a new block into words, and collects its postings row by row. */
 import type { KeyText, Row } from '../../protocol/index.js';
+import { foldedRow } from '../rows/table-shape.js';
 import { fieldText, indexKey } from '../values/key.js';
 import { SMALL_BIT, type WordSink } from '../values/words.js';
 import { eachText, type WordShape } from './texts.js';
@@ -34,6 +35,7 @@ export class FoundWords implements WordSink {
   /** True if some row has more different words than an index takes. */
   isCut = false;
   readonly #list: WordShape['list'];
+  readonly #shape: WordShape;
   readonly #splitter: WordShape['splitter'];
   readonly #headFields: readonly string[];
   /**
@@ -48,7 +50,9 @@ export class FoundWords implements WordSink {
   #weight = 1;
 
   /** `chars` is the size of all rows that will be added. */
-  constructor({ fields, list, splitter }: WordShape, chars: number) {
+  constructor(shape: WordShape, chars: number) {
+    const { fields, list, splitter } = shape;
+    this.#shape = shape;
     this.#splitter = splitter;
     this.#list = list;
     this.#headFields = fields.slice(0, list.at);
@@ -58,7 +62,7 @@ export class FoundWords implements WordSink {
   }
 
   add(row: Row): void {
-    const head = indexKey(this.#headFields, row, '');
+    const head = indexKey(this.#headFields, foldedRow(this.#shape, row), '');
     this.#siblings = this.termsByHead.get(head) ?? new Map<string | null, Term>();
     this.termsByHead.set(head, this.#siblings);
     this.#firstPosting = this.terms.length;

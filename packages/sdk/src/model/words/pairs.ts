@@ -7,7 +7,8 @@
  * cannot call `ranked`, so the rules in this file are free to change.
  */
 import type { Row } from '../../protocol/index.js';
-import { IDEOGRAPHS, IGNORED, type WordSink } from '../values/words.js';
+import { IGNORED } from '../values/folding.js';
+import { IDEOGRAPHS, type WordSink } from '../values/words.js';
 import { eachText, type Splitter, type WordFields } from './texts.js';
 
 /** The voicing marks of Kana, and the vowel and tone marks of Thai, Lao, Burmese and Khmer. */

@@ -10,7 +10,8 @@ export interface Splitter {
   readonly sizeOf: (list: WordFields, row: Row) => number;
 }
 
-export interface WordShape extends Required<IndexShape> {
+export interface WordShape extends IndexShape {
+  readonly list: NonNullable<IndexShape['list']>;
   readonly splitter: Splitter;
 }
 

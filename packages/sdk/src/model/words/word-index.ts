@@ -12,7 +12,7 @@ import type { KeyText, Row } from '../../protocol/index.js';
 import { firstAtOrAfter } from '../rows/ordered-map.js';
 import type { OrderedMap } from '../rows/ordered-map.js';
 import type { Hits, Range } from '../rows/reader.js';
-import { sameIndexKey } from '../rows/table-shape.js';
+import { foldedRow, sameIndexKey } from '../rows/table-shape.js';
 import type { ListIndex } from '../rows/table-shape.js';
 import { afterIndexKey, indexKey } from '../values/key.js';
 import { BlockHits, UnorderedHits, type BlockWithRows } from './block-hits.js';
@@ -226,7 +226,8 @@ export class WordIndex implements ListIndex {
 
   #tailOf(key: KeyText, row: Row): KeyText {
     const { fields, list } = this.#shape;
-    return fields.length === list.at ? key : indexKey(fields.slice(list.at), row, key);
+    if (fields.length === list.at) return key;
+    return indexKey(fields.slice(list.at), foldedRow(this.#shape, row), key);
   }
 }
 
