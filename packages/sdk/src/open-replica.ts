@@ -52,12 +52,9 @@ export interface OpenOptions<A extends AppDefinition> extends Waiting {
    */
   readonly user?: string | null;
   /**
-   * Turns on development mode, which freezes rows and the results of live queries, and reports
-   * common mistakes. It reports mutations that throw, that call `reject` without returning the
-   * result, or that use the clock, the time zone, `Math.random`, timers or `fetch`. It also reports
-   * row schemas that change their own output, and a page that calls a mutation for every frame. By
-   * default, it is on if `process.env.NODE_ENV` is set to anything but `production`. Bundlers and
-   * test runners set that variable for you.
+   * Turns on development mode, which checks more and explains mistakes in more detail. See
+   * docs/reference/development.md. By default, it is on if `process.env.NODE_ENV` is set to
+   * anything but `production`. Bundlers and test runners set that variable for you.
    */
   readonly dev?: boolean;
   /** If true, the replica doesn't connect until you call `goOnline()`. Default: false. */
@@ -168,9 +165,12 @@ export async function openReplica<A extends AppDefinition>(
     return () => undefined;
   }, { signal });
   const features = { ...featuresWith(peers), newPresence: presence?.newPresence };
-  const stopChecks = whenLoaded(() => offlinePart('the checks'), clock, (part) => {
-    part.reportStalls(page, clock, { onReport, dev, app });
-    return page.ask((host) => part.tendStoredSpaces(host));
+  let stopChecks: (() => void) | undefined;
+  const dropChecks = page.chores.add(() => {
+    stopChecks = whenLoaded(() => offlinePart('the checks'), clock, (part) => {
+      part.reportStalls(page, clock, { onReport, dev, app });
+      return page.ask((host) => part.tendStoredSpaces(host));
+    });
   });
   const stopFiles = files?.openFiles(page, passing?.newPeerFiles);
   const stopGroup = group && await group.start(page);
@@ -180,7 +180,8 @@ export async function openReplica<A extends AppDefinition>(
     stopMark?.();
     stopFiles?.();
     stopGroup?.();
-    stopChecks();
+    dropChecks();
+    stopChecks?.();
     peers?.close();
   };
   const replica = new Replica({ app, page, features, peers, clock, onClose, onReport });

@@ -9,14 +9,11 @@ export interface Clock {
   now(): number;
   /** Runs `task` once, `delayMs` from now or later. The returned function cancels it. */
   after(delayMs: number, task: () => void): () => void;
-  /**
-   * Runs `task` right after the code that is running now: in a microtask, or in the next turn of
-   * the simulation.
-   */
+  /** Runs `task` right after the code that is running now, for example in a microtask. */
   soon(task: () => void): void;
 }
 
-/** The source of the IDs and random numbers that a replica uses. Tests can replace it. */
+/** The source of the IDs and random numbers that a replica uses. Tests can replace it. @hidden */
 export interface Entropy {
   /** A new id (the text of a UUID). */
   id(): string;

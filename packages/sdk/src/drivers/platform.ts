@@ -10,7 +10,7 @@ import { withCure } from '../protocol/data/with-cure.js';
 const NEEDED = [
   'Array.prototype.findLast', 'Array.prototype.findLastIndex', 'Array.prototype.at',
   'Object.hasOwn', 'String.prototype.replaceAll', 'crypto.getRandomValues', 'queueMicrotask',
-  'TextEncoder',
+  'TextEncoder', 'TextDecoder',
 ];
 
 const builtIn = (path: string): unknown => path.split('.')

@@ -5,6 +5,7 @@ import type { Transport } from '../drivers/transport/transport.js';
 import type { AppDefinition } from '../model/index.js';
 import type { OxbowError, SpaceId } from '../protocol/index.js';
 import type { JoinSpaces, MachineConfig, ReplicaMachine } from '../replica/machine.js';
+import type { Chores } from './chores.js';
 
 /** What an extension of the replica's machine needs of its host. */
 export interface ExtendedHost {
@@ -48,6 +49,8 @@ export interface HostConfig<A extends AppDefinition = AppDefinition> {
   /** Adds to the machine before it opens spaces and connects. */
   readonly extend?: ((host: ExtendedHost) => void) | undefined;
   readonly onReport?: ((error: OxbowError) => void) | undefined;
+  /** Without it, no work waits for the first space. */
+  readonly chores?: Chores | undefined;
   /** Called with each space that leaves the memory. */
   readonly onDropped?: MachineConfig<A>['onDropped'];
   /** Called when the store was deleted on purpose, which closes the replica. */

@@ -20,7 +20,7 @@ export const FILES_MARK = 'the files of ';
 
 export function evicted(unsynced: readonly string[]): OxbowError {
   const loss = unsynced.length === 0
-    ? 'All of it was synced and is loaded again.'
+    ? 'No unsent update is lost, and the rest is loaded again.'
     : `Updates that were not committed may be gone, in: ${unsynced.join(', ')}.`;
   return new OxbowError('store-evicted', `The store of this replica was deleted. ${loss}`);
 }

@@ -6,7 +6,9 @@
 import type { AppDefinition } from '../model/index.js';
 import { MemoryStore } from '../drivers/storage/memory-store.js';
 import { failed, succeeded } from '../drivers/storage/store-queue.js';
-import type { Done, Store, StoreCondition } from '../drivers/storage/storage.js';
+import {
+  CONFLICTS_MARK, type Done, type Store, type StoreCondition,
+} from '../drivers/storage/storage.js';
 import { backoffMs } from '../protocol/data/backoff.js';
 import type { OxbowError} from '../protocol/index.js';
 import { explain } from '../protocol/data/explain.js';
@@ -23,15 +25,16 @@ import { DISK_PAUSES } from '../replica/saving.js';
 import type { HostConfig } from './host-config.js';
 import { badSpace, evicted, FILES_MARK, tooManySpaces } from './host-errors.js';
 import { HostLinks } from './host-links.js';
+import { LastSaved } from './last-saved.js';
 import { SteadyClock } from './steady-clock.js';
 import { closeUnsaved, replicaClosed } from './closing.js';
 import { patience, storeSilent } from './patience.js';
 import { caught, orFail, readStoredProfile, type Result } from './stored-profile.js';
-import { readSpacesWithUpdates, readStoredSpace } from './stored-space.js';
+import { readSpacesWithUpdates, readStoredSpace, spacesWithWork } from './stored-space.js';
 
 /** The store was empty although there had been data, or it was deleted while it was open. */
 export interface Evicted {
-  /** The spaces whose unsynced updates or files are lost, because they were not in memory. */
+  /** The spaces whose unsynced updates, files or conflicts were only there, and are lost. */
   readonly unsynced: readonly string[];
 }
 
@@ -51,6 +54,7 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
   readonly config: HostConfig<A>;
   readonly #steady: SteadyClock;
   readonly #links: HostLinks;
+  readonly #lastSaved: LastSaved;
   /** The calls that wait for a space to open. */
   protected readonly waiting = new Map<SpaceId, Done<SpaceReplica<A>>[]>();
   /** Spaces that are not open yet although the store has unsettled updates of them. */
@@ -91,6 +95,8 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
   #alone: OxbowError | undefined;
   #evicted: Evicted | undefined;
   #renewals = 0;
+  /** The lost store while it is being created again. It may lack spaces that were salvaged. */
+  #renewing: Store | undefined;
   /**
    * Reads that failed because the store was lost. They are repeated with the store that replaces
    * it.
@@ -114,6 +120,7 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
   constructor(config: HostConfig<A>) {
     this.config = config;
     this.#steady = new SteadyClock(config.clock);
+    this.#lastSaved = new LastSaved(config.clock);
     this.#outputs = this.#newOutputs();
     this.#links = new HostLinks(config.transports, {
       opened: (id, via) => {
@@ -471,6 +478,7 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
   sleep(isOver = false): void {
     const { phase, store } = this;
     this.files?.stop();
+    this.#lastSaved.noteNow();
     if (phase === 'running') {
       if (!isOver) this.machine.endTurn(this.now, true);
       this.phase = 'asleep';
@@ -551,6 +559,7 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
     // completes the write before it closes. Nothing is lost if the write fails.
     if (error === undefined) this.machine.beforeClose(this.#steady.now());
     this.phase = 'closed';
+    this.#lastSaved.noteNow();
     this.#cancelTimer?.();
     this.#cancelRetry?.();
     for (const task of this.#afterFirst.splice(0)) task(replicaClosed());
@@ -567,7 +576,7 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
     const start = (): void => readStoredSpace(this.store ?? store, space, this.inTime((read) => {
       this.#unansweredReads--;
       this.#nextReads.shift()?.();
-      const isLost = !read.ok && read.error.code === 'store-lost';
+      const isLost = store === this.#renewing || (!read.ok && read.error.code === 'store-lost');
       // Another store will replace the lost one. The space is read from that store then.
       if (isLost && this.#loss === undefined && this.phase === 'running') {
         this.#afterLoss.push(() => this.readSpace(space, done));
@@ -625,7 +634,11 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
     this.deletion = store.deletion;
     store.onLost = (error) => { if (this.store === store) this.#storeLost(error); };
     if (store.vanished !== undefined) this.#noteEvicted(store.vanished);
-    store.condition?.((condition) => this.#noteCondition(condition));
+    const measure = (): void => {
+      if (this.store === store) store.condition?.((condition) => this.#noteCondition(condition));
+    };
+    if (this.config.chores) this.config.chores.add(measure);
+    else measure();
   }
 
   protected run(profile: Profile | undefined): void {
@@ -660,7 +673,7 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
     return this.#steady.now();
   }
 
-  /** The store was deleted while it was open. If possible, creates it again from memory. */
+  /** The store was deleted or is damaged. If possible, creates it again from memory. */
   #storeLost(error: OxbowError): void {
     const store = this.store;
     const mayRenew = error.code === 'store-lost' && this.#renewals < limits.storeRenewalsMax;
@@ -668,13 +681,22 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
     if (!mayRenew || store?.renew === undefined) return this.leaveStore(error);
     this.#renewals++;
     this.config.onReport?.(error);
+    const { salvaged } = store;
+    this.#renewing = store;
     store.renew((renewed) => {
+      this.#renewing = undefined;
       if (this.store !== store) return;
       if (!renewed.ok && renewed.error.code === 'store-deleted') return this.end(renewed.error);
+      for (const [space, records] of salvaged ? spacesWithWork(salvaged) : []) {
+        const opened = this.openRead(space, succeeded(records));
+        if (opened.ok) this.#unopened.delete(space);
+        else this.config.onReport?.(opened.error);
+      }
       if (!renewed.ok) return this.leaveStore(renewed.error);
+      // Files have a database of their own, which damaged rows don't affect.
       const isHeld = (space: string): boolean =>
-        isSpaceId(space) && this.machine.space(space) !== undefined;
-      const gone = store.vanished?.filter((space) => !isHeld(space));
+        (isSpaceId(space) ? this.machine.space(space) !== undefined : salvaged !== undefined);
+      const gone = store.vanished?.filter((name) => !isHeld(name.replace(CONFLICTS_MARK, '')));
       if (gone !== undefined) this.#noteEvicted(gone);
       this.#goOnAnew();
     });
@@ -709,7 +731,8 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
   }
 
   #noteEvicted(unsynced: readonly string[]): void {
-    this.#evicted = { unsynced: [...new Set(unsynced.map((name) => name.replace(FILES_MARK, '')))] };
+    const spaces = unsynced.map((name) => name.replace(FILES_MARK, '').replace(CONFLICTS_MARK, ''));
+    this.#evicted = { unsynced: [...new Set(spaces)] };
     this.config.onReport?.(evicted(unsynced));
   }
 
@@ -744,6 +767,8 @@ export class ReplicaHost<A extends AppDefinition = AppDefinition> {
       wakeAt: (atMs) => this.#wakeAt(atMs),
       endTurnSoon: () => this.#endTurnSoon(),
       unsettled: (space, isSo) => this.store?.noteUnsettled?.(space, isSo),
+      conflicted: (space, isSo) => this.store?.noteUnsettled?.(CONFLICTS_MARK + space, isSo),
+      saved: (space, newest) => this.#lastSaved.add(this.store, space, newest),
       report: (error) => this.config.onReport?.(error),
     };
   }

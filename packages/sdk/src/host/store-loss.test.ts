@@ -123,6 +123,58 @@ describe('a store that is gone at the start', () => {
   });
 });
 
+describe('the conflicts of a space', () => {
+  function withConflicts() {
+    const all = world();
+    const first = all.start();
+    const space = all.open(first.host);
+    for (const id of ['x', 'y']) space.mutate('move', { id, shelf: 'b' }, all.clock.now());
+    all.clock.pass(1_000);
+    expect(space.conflicts()).toHaveLength(2);
+    return { ...all, ...first, space };
+  }
+
+  it('are reported once if the store has left one of them out', () => {
+    const { clock, start, open, storage } = withConflicts();
+    const repaired = storage.copy();
+    repaired.damage('meta', (keys) => keys.find((key) => key.includes('conflict')), () => undefined);
+    const second = start(repaired, { offline: true });
+    expect(open(second.host).conflicts()).toHaveLength(1);
+    expect(second.reports).toEqual(['store-damaged']);
+    clock.pass(1_000);
+    const third = start(repaired.copy());
+    open(third.host);
+    expect(third.reports).toEqual([]);
+  });
+
+  it('are not missed after the user has dismissed them', () => {
+    const { clock, start, open, storage, space } = withConflicts();
+    for (const { id } of space.conflicts()) {
+      space.dismiss(id);
+      clock.settle();
+      const next = start(storage.copy(), { offline: true });
+      open(next.host);
+      expect(next.reports).toEqual([]);
+    }
+    expect([...storage.unsettledIn]).toEqual([]);
+  });
+
+  it('are named as lost if the store is gone', () => {
+    const { clock, start, storage } = withConflicts();
+    const emptied = new ManualStorage(clock);
+    emptied.vanished = [...storage.unsettledIn];
+    expect(start(emptied).host.storage.evicted).toEqual({ unsynced: ['room'] });
+  });
+
+  it('are noted again when the store is created again from memory', () => {
+    const { clock, storage } = withConflicts();
+    storage.isRenewable = true;
+    storage.lose();
+    clock.settle();
+    expect([...storage.unsettledIn]).toEqual(['the conflicts of room']);
+  });
+});
+
 describe('the browser is asked to keep the store', () => {
   it('only once, when the first update is saved that no other replica has', () => {
     const { clock, start, open } = world();

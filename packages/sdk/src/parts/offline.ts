@@ -1,6 +1,6 @@
 /**
  * What a page does not need to start, but may need soon or when the network is gone. `openReplica`
- * loads it at its end, without waiting, and with one request.
+ * loads it with one request, once the first space is open (host/chores.ts).
  */
 import { waitForSeen } from '../api/session-wait.js';
 import { readWhenCurrent } from '../api/space-read.js';

@@ -15,6 +15,7 @@ export * from './data/version.js';
 export { calledAt, wholeMs, withWholeTimes } from './data/whole-time.js';
 export { decodeMessage, encodeMessage } from './wire/codec.js';
 export type { PastPage, PastQuestion } from './wire/past.js';
+export { TOO_LARGE } from './data/too-large.js';
 export {
   bareEntry, decodeEntry, decodeRows, decodeUpdate, encodeEntry,
   encodeRow, encodeRows, encodeUpdate,

@@ -43,6 +43,7 @@ export {
 } from './files/ids-in-texts.js';
 export * from './wire/latest-time.js';
 export * from './wire/replaced-rows.js';
+export { bytesIn, fromUtf8, toUtf8 } from './data/encodings.js';
 export type { ReplacedRow } from './data/update.js';
 export * from './wire/returning.js';
 export * from './wire/poll.js';

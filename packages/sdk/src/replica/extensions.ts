@@ -133,6 +133,8 @@ export interface FilesExtension extends Extension {
    * ones if `fetches` is set. Returns true if this device has all of them that the server has.
    */
   pin(space: SpaceId, fetches: boolean): boolean;
+  /** Deletes some cached files, because the disk is full. */
+  shrinkCache(): void;
   readonly partsMoved?: number;
   /** Why the last attempt to upload one of the unsent files has failed. */
   readonly uploadError?: Stall | undefined;
@@ -144,6 +146,10 @@ export interface StoredSpacesExtension extends Extension {
   /** Forgets a space because another tab has asked for it. */
   forget(
     space: SpaceId, done: (result: { ok: true } | { ok: false; error: OxbowError }) => void,
+  ): void;
+  /** Deletes some downloads to make room for the user's work. False: there are none left. */
+  makeRoom?(
+    done: (result: { ok: true; value: boolean } | { ok: false; error: OxbowError }) => void,
   ): void;
 }
 

@@ -198,6 +198,7 @@ implements SessionOwner, SyncLinkOwner {
     for (const open of this.spaces.values()) {
       if (open.noteProgress(now)) this.#isHealthNew = true;
       open.replica.notify();
+      open.noteConflicts();
       const isNews = open.takeUnshared((isSo) => this.out.unsettled(open.space, isSo));
       if (isNews) this.#isHealthNew = true;
     }

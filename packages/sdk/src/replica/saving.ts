@@ -7,15 +7,19 @@
  * unchanged before anything later is written, so nothing earlier is ever missing on disk.
  *
  * Committed rows are stored in pages of many rows. New commits are first stored beside the pages.
- * The pages are rewritten in quiet times. That only speeds up the next start, so it is the one
- * kind of write that steps aside if the disk is full.
+ * The pages are rewritten in quiet times. That only speeds up the next start, so such a write
+ * steps aside if the disk is full. So does a download (`giveUp`).
  */
 import { Backoff } from '../protocol/data/backoff.js';
-import type { OxbowError } from '../protocol/index.js';
+import { explain } from '../protocol/data/explain.js';
+import { invariant, type OxbowError } from '../protocol/index.js';
 import * as limits from '../protocol/data/limits.js';
+import { spaceOfKey } from './disk/store-keys.js';
 import type { Identity } from './identity/identity.js';
 import { flatMapped } from './primitives/flat-mapped.js';
-import type { Change, ReplicaOutputs, Token, WriteAhead } from './primitives/outputs.js';
+import type {
+  Change, PersistOp, ReplicaOutputs, Token, WriteAhead,
+} from './primitives/outputs.js';
 import type { OpenSpace } from './space/open-space.js';
 
 /** The pauses before a read or write of the disk is tried again. */
@@ -101,6 +105,25 @@ export class Saving {
   /** Why writes fail at present. Undefined while they succeed. */
   get error(): OxbowError | undefined {
     return this.#error;
+  }
+
+  /** True while a write that has found no room waits to be repeated. */
+  get lacksRoom(): boolean {
+    return this.#token === undefined && this.#error?.code === 'store-full';
+  }
+
+  /** Repeats the write that lacks room at once, because there may be room now. */
+  retry(): void {
+    if (this.lacksRoom) this.#write();
+  }
+
+  /** Takes a space out of the write that lacks room. The space must then leave the memory. */
+  giveUp(space: string): void {
+    invariant(this.#token === undefined, explain('no write is under way'));
+    const isOther = ({ key }: PersistOp): boolean => spaceOfKey(key) !== space;
+    this.#batch = this.#batch.filter(({ ops }) => ops.every(isOther));
+    this.#ahead = this.#ahead.map((ops) => () => ops().filter(isOther));
+    if (this.#isIdle) this.#forgetWrite();
   }
 
   /** True if a write was started, and the disk is expected to answer. */

@@ -18,7 +18,7 @@
  * the highest number counts. A new holder takes the next number with `link`, which only one process
  * can win. The highest number is never removed, so numbers only grow.
  */
-import { createHash, randomBytes } from 'node:crypto';
+import { hash, randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import * as net from 'node:net';
 import { tmpdir } from 'node:os';
@@ -168,7 +168,7 @@ function shortWay(path: string, platform: NodeJS.Platform): { way: string; close
  */
 async function listenOnPipe(folder: string): Promise<FolderLock | FolderInUse> {
   ensureSubfolder(folder);
-  const name = createHash('sha256').update(finalPath(folder).toLowerCase()).digest('hex');
+  const name = hash('sha256', finalPath(folder).toLowerCase());
   const path = `\\\\.\\pipe\\oxbow-${name}`;
   try {
     const server = await listen(path);

@@ -23,7 +23,7 @@ test.each([
 ])('%s waits for a virus scanner that holds the file, but only on Windows', async (_name, change, left) => {
   const path = join(root, 'file');
   fs.writeFileSync(path, '');
-  const calls = [vi.spyOn(fs, 'renameSync'), vi.spyOn(fs, 'unlinkSync'), vi.spyOn(fs.promises, 'rename'), vi.spyOn(fs.promises, 'rm')];
+  const calls = [vi.spyOn(fs, 'renameSync'), vi.spyOn(fs, 'rmSync'), vi.spyOn(fs.promises, 'rename'), vi.spyOn(fs.promises, 'rm')];
   for (const call of [...calls, ...calls, ...calls]) call.mockImplementationOnce(busy);
   syncBuiltinESMExports();
   const platform = vi.spyOn(process, 'platform', 'get').mockReturnValue('linux');

@@ -4,7 +4,6 @@
  * five seconds.
  */
 import * as fs from 'node:fs';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 const HELD = new Set(['EPERM', 'EACCES', 'EBUSY', 'ENOTEMPTY']);
@@ -19,26 +18,13 @@ export function renameOver(from: string, to: string, platform = process.platform
 export const renameOverAsync = (from: string, to: string): Promise<void> =>
   patientlyAsync(() => fs.promises.rename(from, to));
 
-/**
- * Deletes a file, a link, or a folder with all that is in it, if it exists. Use it in place of
- * `rmSync`: on Windows, several releases of Node 24 delete nothing and report success if the path
- * is not ASCII (nodejs/node#61067).
- */
-export const removePath = (path: string): void => patiently(() => remove(path), process.platform);
+/** Deletes a file, a link, or a folder with all that is in it, if it exists. */
+export const removePath = (path: string): void =>
+  patiently(() => fs.rmSync(path, { recursive: true, force: true }), process.platform);
 
 /** Like `removePath`, but does not block the event loop. */
 export const removePathAsync = (path: string): Promise<void> =>
   patientlyAsync(() => fs.promises.rm(path, { recursive: true, force: true }));
-
-function remove(path: string): void {
-  try {
-    if (!fs.lstatSync(path).isDirectory()) return fs.unlinkSync(path);
-    for (const name of fs.readdirSync(path)) remove(join(path, name));
-    fs.rmdirSync(path);
-  } catch (error) {
-    if (codeOf(error) !== 'ENOENT') throw error;
-  }
-}
 
 function patiently(change: () => void, platform: NodeJS.Platform): void {
   for (const pauseMs of platform === 'win32' ? PAUSES_MS : []) {

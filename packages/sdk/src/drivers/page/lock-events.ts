@@ -1,7 +1,6 @@
-/**
- * The callbacks through which a {@link TabDriver} reports what happens to a requested lock. (The
- * type is declared on its own so that Node projects don't need the browser's types.)
- */
+// This has a file of its own, so that Node projects don't need the browser's types.
+
+/** The callbacks through which a {@link TabDriver} reports what happens to a requested lock. */
 export interface LockEvents {
   /** Called when this page has acquired the lock. */
   held(): void;

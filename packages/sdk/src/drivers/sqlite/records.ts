@@ -22,6 +22,7 @@ const ROWS_PER_STATEMENT = 240;
 
 /** For a shorter value, a second row would cost more than it saves. */
 export const needsSum = (value: string): boolean => value.length >= 8_192;
+/** If the sum of a record is missing or outdated, the record's own hash is checked instead. */
 export const sumsOf = (collection: Collection): string => `${collection} sums`;
 
 /** Stores the sum of a record that lacks one, unless the record has been deleted since. */

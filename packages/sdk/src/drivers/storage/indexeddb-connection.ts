@@ -103,6 +103,12 @@ export class IndexedDbConnection {
     });
   }
 
+  runOnce<T>(attempt: Attempt<T>, settle: Done<T>): void {
+    // The failure before may have closed the connection, and its event may not have come yet.
+    this.close();
+    this.run(attempt, settle, RETRY_PAUSES_MS.length);
+  }
+
   close(): void {
     this.#database?.close();
     this.#database = undefined;

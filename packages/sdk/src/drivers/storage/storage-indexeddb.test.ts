@@ -119,6 +119,68 @@ test('a job fails if the connection fails again and again, and the next job trie
   await closed(store);
 });
 
+describe('records that cannot be read', () => {
+  const readPages = (store: Store) => result((done) => store.read('pages', { from: 'a', to: 'z' }, done));
+
+  function failReadsOf(isBroken: (collection: string) => boolean): void {
+    const { getAll } = IDBObjectStore.prototype;
+    vi.spyOn(IDBObjectStore.prototype, 'getAll').mockImplementation(function (this: IDBObjectStore, ...asked) {
+      if (isBroken(this.name)) throw new DOMException('Seek failure', 'UnknownError');
+      return getAll.apply(this, asked);
+    });
+  }
+
+  test('cost the store, but not its other records, if they are rows', async () => {
+    const store = await openStore(indexedDb('unreadable'));
+    await write(store, [put('meta', 'a', '1'), put('updates', 'b', '2'), put('pages', 'c', '3')]);
+    failReadsOf((collection) => collection === 'pages');
+    await refused('store-lost', readPages(store));
+    expect(store.salvaged).toEqual({ meta: [['a', '1']], updates: [['b', '2']] });
+    vi.restoreAllMocks();
+    await result((done) => store.renew?.(done));
+    expect(await read(store, 'pages')).toEqual([]);
+    await closed(store);
+  });
+
+  async function storeWithUnreadableUpdate(name: string, message: string): Promise<Store> {
+    const store = await openStore(indexedDb(name));
+    await write(store, [put('meta', 'a', '1'), ...['b', 'c', 'd'].map((key) => put('updates', key, key))]);
+    const { getAll } = IDBObjectStore.prototype;
+    vi.spyOn(IDBObjectStore.prototype, 'getAll').mockImplementation(function (this: IDBObjectStore, ...asked) {
+      if (asked[0] instanceof IDBKeyRange && asked[0].includes('c') && this.name === 'updates') throw new DOMException(message, 'UnknownError');
+      return getAll.apply(this, asked);
+    });
+    return store;
+  }
+  const readUpdates = (store: Store) => result((done) => store.read('updates', { from: 'a', to: 'z' }, done));
+
+  test('cost only themselves if they are updates', async () => {
+    const store = await storeWithUnreadableUpdate('undecodable', 'Corruption detected, unable to continue');
+    await refused('store-lost', readUpdates(store));
+    expect(store.salvaged).toEqual({ meta: [['a', '1']], updates: [['b', 'b'], ['c', ''], ['d', 'd']] });
+    vi.restoreAllMocks();
+    await closed(store);
+  });
+
+  test('stay if they are updates for which the browser may only lack the memory', async () => {
+    const store = await storeWithUnreadableUpdate('too large', 'Failed to read large IndexedDB value');
+    await refused('store-failed', readUpdates(store));
+    vi.restoreAllMocks();
+    expect(await read(store, 'updates')).toHaveLength(3);
+    await closed(store);
+  });
+
+  test('stay if nothing else can be read either', async () => {
+    const store = await openStore(indexedDb('disconnected'));
+    await write(store, [put('pages', 'c', '3')]);
+    failReadsOf(() => true);
+    await refused('store-failed', readPages(store));
+    vi.restoreAllMocks();
+    expect(await read(store, 'pages')).toEqual([['c', '3']]);
+    await closed(store);
+  });
+});
+
 test('a write without room on the disk fails at once with store-full and leaves nothing behind', async () => {
   const store = await openStore(indexedDb('full'));
   const puts = vi.spyOn(IDBObjectStore.prototype, 'put').mockImplementation(() => {
@@ -268,6 +330,7 @@ describe('the note in localStorage about an IndexedDB store', () => {
   /** Provides the `localStorage` of a browser. */
   function stubLocalStorage(): Map<string, string> {
     const items = new Map<string, string>();
+    vi.stubGlobal('window', globalThis);
     vi.stubGlobal('localStorage', {
       getItem: (key: string) => items.get(key) ?? null,
       setItem: (key: string, value: string) => items.set(key, value),
@@ -295,6 +358,35 @@ describe('the note in localStorage about an IndexedDB store', () => {
     const fourth = await openStore(indexedDb('witnessed'));
     expect(fourth.vanished).toBeUndefined();
     await closed(fourth);
+  });
+
+  test('has the last saved updates of each tab while their space is unsettled and the store exists', async () => {
+    const items = stubLocalStorage();
+    const first = await openStore(indexedDb('saved'));
+    first.noteUnsettled?.('ann', true);
+    first.noteSaved?.(new Map([['ann', { abcdefgh: 3 }], ['bob', { abcdefgh: 9 }]]));
+    first.noteSaved?.(new Map([['ann', { abcdefgh_1: 2 }]]));
+    await closed(first);
+    const second = await openStore(indexedDb('saved'));
+    expect(second.lastSaved?.()).toEqual(new Map([['ann', { abcdefgh: 3, abcdefgh_1: 2 }]]));
+    second.noteUnsettled?.('ann', false);
+    expect(second.lastSaved?.()).toEqual(new Map());
+    await closed(second);
+    await deleteDB('oxbow/saved');
+    await closed(await openStore(indexedDb('saved')));
+    expect([...items.keys()]).toEqual(['oxbow/saved']);
+  });
+
+  test('keeps the last saved updates of a space when they have become conflicts', async () => {
+    stubLocalStorage();
+    const store = await openStore(indexedDb('rejected'));
+    store.noteUnsettled?.('ann', true);
+    store.noteSaved?.(new Map([['ann', { abcdefgh: 3 }]]));
+    store.noteUnsettled?.('the conflicts of ann', true);
+    store.noteUnsettled?.('ann', false);
+    store.noteSaved?.(new Map([['ann', { abcdefgh_1: 2 }]]));
+    expect(store.lastSaved?.()).toEqual(new Map([['the conflicts of ann', { abcdefgh: 3, abcdefgh_1: 2 }]]));
+    await closed(store);
   });
 
   test('names the spaces of all tabs that had the store open', async () => {

@@ -7,6 +7,7 @@ const cookies = new Map<string, string>();
 
 beforeEach(() => {
   vi.stubGlobal('location', { port: '5173', protocol: 'https:' });
+  vi.stubGlobal('window', globalThis);
   vi.stubGlobal('localStorage', {
     getItem: (key: string) => items.get(key) ?? null,
     setItem: (key: string, value: string) => items.set(key, value),

@@ -2,7 +2,7 @@
  * Where a page notes that it has a store (store-witness.ts): in `localStorage`, and in a cookie.
  * Firefox and Safari evict all storage of a site at once, `localStorage` with IndexedDB, but no
  * cookies. Browsers send cookies to the page's server with each request. So the cookie exists only
- * while some update is unsynced, which is mostly while the user is offline.
+ * while some update is unsynced, which is mostly while the user is offline, or has a conflict.
  */
 export type WitnessPlace = Pick<globalThis.Storage, 'getItem' | 'setItem' | 'removeItem'>;
 
@@ -10,14 +10,15 @@ export type WitnessPlace = Pick<globalThis.Storage, 'getItem' | 'setItem' | 'rem
 const COOKIE_UNITS_MAX = 1_000;
 const YEAR_S = 31_536_000;
 
+/** Node has no `window`, and prints a warning if a program reads its global `localStorage`. */
 export const besideTheStore: WitnessPlace = {
-  getItem: (key) => localStorage.getItem(key) ?? readCookie(cookieName(key)),
+  getItem: (key) => window.localStorage.getItem(key) ?? readCookie(cookieName(key)),
   setItem: (key, value) => {
-    localStorage.setItem(key, value);
+    window.localStorage.setItem(key, value);
     writeCookie(cookieName(key), value);
   },
   removeItem: (key) => {
-    localStorage.removeItem(key);
+    window.localStorage.removeItem(key);
     writeCookie(cookieName(key), '[]');
   },
 };
@@ -35,8 +36,7 @@ function readCookie(name: string): string | null {
 
 /**
  * `value`: names of spaces as JSON. Names that do not fit are left out. If there are no names, the
- * cookie is removed. The text that marks a deletion is not a list of names, so it gets no cookie
- * either.
+ * cookie is removed. The other notes are not lists of names, so they get no cookie either.
  */
 function writeCookie(name: string, value: string): void {
   const list: unknown = JSON.parse(value);

@@ -6,6 +6,7 @@
  * repeated a few times with ever smaller batches, and then the link ends. Silence is left to the
  * session, as with a socket.
  */
+import { base64 } from '@scure/base';
 import { CLOSE_UNREADABLE, errorMessage } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
 import {
@@ -142,7 +143,7 @@ export class PollingSocket implements Socket {
   #deliver(frame: string): void {
     if (this.#goodbye !== undefined || this.#abort.signal.aborted) return;
     const rest = frame.slice(1);
-    const data = frame.startsWith('t') ? rest : bytesOf(rest);
+    const data = frame.startsWith('t') ? rest : base64.decode(rest).buffer;
     try {
       this.onmessage?.({ data });
     } catch (error) {
@@ -253,11 +254,4 @@ function parsed(text: string): Partial<PollAnswer> {
   } catch {
     return {};
   }
-}
-
-function bytesOf(base64: string): ArrayBuffer {
-  const text = atob(base64);
-  const bytes = new Uint8Array(text.length);
-  for (let at = 0; at < text.length; at++) bytes[at] = text.charCodeAt(at);
-  return bytes.buffer;
 }

@@ -4,8 +4,7 @@
  * an erasure or a restore, and deletes the rows if the user's right has ended.
  *
  * No space is begun while one that the app has open is still loading, or while the disk is nearly
- * full: a write that fails would hold up the user's own updates, too. Only a check runs on a full
- * disk, because that is how erased data gets deleted.
+ * full (room.ts). Only a check runs on a full disk, because that is how erased data gets deleted.
  */
 import type { Done } from '../../drivers/storage/storage.js';
 import { failed, succeeded } from '../../drivers/storage/store-queue.js';
@@ -18,6 +17,7 @@ import type { Extension } from '../../replica/extensions.js';
 import type { ReplicaMachine } from '../../replica/machine.js';
 import { lacksRight, type Stall } from '../../replica/primitives/stall.js';
 import type { OpenSpace } from '../../replica/space/open-space.js';
+import { Room } from './room.js';
 import { hasRows, pinnedFilesOp, rowsAt, type Position } from './stored.js';
 
 export interface Refresh {
@@ -58,15 +58,13 @@ export const REFRESHES_MAX = 8;
 const LOOK_MS = 250;
 /** An open space that has received nothing for this long does not hold up the others. */
 const YIELD_MS = 5_000;
-const ROOM_CHECK_MS = 1_000;
-/** This much of the quota stays free, or a tenth if that is less. */
-const RESERVE_BYTES = 50e6;
 const RENEW_MS = 30_000;
 /** The first pages of a space wait this long in memory for the link to come back. */
 const BEGUN_KEPT_MS = 600_000;
 const NO_ROWS: Refreshed = { rows: undefined, hasFiles: false };
 
 export class Refresher<A extends AppDefinition> implements Extension {
+  readonly room: Room<A>;
   readonly #host: ReplicaHost<A>;
   /** Each caller has at most `REFRESHES_MAX` tasks under way, which bounds this queue. */
   readonly #queue: Job[] = [];
@@ -76,8 +74,6 @@ export class Refresher<A extends AppDefinition> implements Extension {
   /** The spaces whose downloads were interrupted. */
   readonly #begun = new Set<SpaceId>();
   #cancelKeeping: (() => void) | undefined;
-  #roomCheckedMs = -Infinity;
-  #isDiskFull = false;
   #fileBytes = 0;
   /** When a new token was asked for last, or will be. */
   #renewMs = -Infinity;
@@ -85,6 +81,8 @@ export class Refresher<A extends AppDefinition> implements Extension {
   constructor(host: ReplicaHost<A>) {
     this.#host = host;
     host.machine.extend('refresh', this);
+    // It comes second in each turn, because it gives up only downloads whose jobs have ended.
+    this.room = new Room(host);
   }
 
   /** Errors: `not-connected`, `no-progress`, passing refusals, and those of the store. */
@@ -101,7 +99,7 @@ export class Refresher<A extends AppDefinition> implements Extension {
   endTurn(): void {
     if (this.#queue.length + this.#running.size === 0) return;
     const host = this.#host;
-    this.#checkRoom();
+    if ([...this.#queue, ...this.#running].some(({ task }) => !task.isOnlyCheck)) this.room.check();
     for (const job of [...this.#running]) {
       const obstacle = this.#obstacleTo(job);
       if (obstacle === undefined) this.#advance(job);
@@ -130,19 +128,24 @@ export class Refresher<A extends AppDefinition> implements Extension {
     if (!isLeaderTab || isClosed) return replicaClosed();
     if (machine.syncLinks.size === 0) return notConnected();
     if (task.isOnlyCheck) return result && machine.saveError;
-    return machine.saveError ?? (this.#isDiskFull ? nearlyFull() : undefined);
+    return machine.saveError ?? this.room.obstacle;
   }
 
   #beginMore(): void {
     const host = this.#host;
     const room = Math.min(REFRESHES_MAX - this.#running.size, this.#queue.length);
     if (room === 0 || this.#isScreenLoading()) return;
-    for (const job of this.#queue.splice(0, room)) {
+    const ready = this.#queue.filter(({ task }) => task.isOnlyCheck || this.room.mayDownload);
+    for (const job of ready.slice(0, room)) {
+      this.#queue.splice(this.#queue.indexOf(job), 1);
       this.#running.add(job);
+      const isLoaded = host.machine.spaces.has(job.task.space);
       host.want(job.task.space, (opened) => {
         if (!this.#running.has(job)) return;
         if (opened.ok) job.storedCsn = opened.value.csn;
         else this.#end(job, opened);
+        const open = host.machine.spaces.get(job.task.space);
+        if (open && !isLoaded && !job.task.isOnlyCheck) this.room.addDownload(open);
         if (job.task.isOnlyCheck) {
           // No progress shows the failure of a check.
           if (!opened.ok && !this.#obstacleTo(job)) host.config.onReport?.(opened.error);
@@ -271,21 +274,6 @@ export class Refresher<A extends AppDefinition> implements Extension {
     if (this.#begun.size === 0) return;
     this.#cancelKeeping = clock.after(limits.lingerMs / 2, () => this.#keepBegun());
   }
-
-  #checkRoom(): void {
-    const host = this.#host;
-    const isDue = host.now >= this.#roomCheckedMs + ROOM_CHECK_MS;
-    if (!isDue || !host.isLeaderTab || host.isClosed) return;
-    this.#roomCheckedMs = host.now;
-    host.beside((store, end) => {
-      store?.condition?.((condition) => {
-        // A browser that does not tell its quota gives no reason to stop.
-        const { usageBytes = 0, quotaBytes = Infinity } = condition.ok ? condition.value : {};
-        this.#isDiskFull = quotaBytes - usageBytes < Math.min(RESERVE_BYTES, quotaBytes / 10);
-      });
-      end();
-    });
-  }
 }
 
 /** True if a server has told what it has of the space, and all of that is here. */
@@ -303,8 +291,3 @@ const notConnected = (): OxbowError =>
 
 const noProgress = (space: SpaceId): OxbowError =>
   new OxbowError('no-progress', `Rows or files of '${space}' do not arrive. They are asked for again.`);
-
-const nearlyFull = (): OxbowError => new OxbowError(
-  'store-full',
-  'The storage of this site is nearly full, so no more spaces are downloaded. Forget some, or free disk space.',
-);

@@ -70,6 +70,8 @@ export class StoredSpaces<A extends AppDefinition> {
         done(result);
       });
     });
+    const rooms = new LeaderTasks<A, null, boolean>(host, 'room', (_, done) =>
+      this.refresher.room.make(done));
     host.machine.extend('stored-spaces', {
       onRowsDropped: ({ space }) => { if (host.isLeaderTab) this.tell({ kind: 'dropped', space }); },
       onClosed: (space, { replica }) => {
@@ -77,6 +79,7 @@ export class StoredSpaces<A extends AppDefinition> {
         if (rows && host.isLeaderTab && !host.isClosed) this.tell({ kind: 'closed', space, rows });
       },
       forget: (space, done) => forget(host, space, done),
+      makeRoom: (done) => rooms.ask(null, done),
     });
     // reason: only this class uses the channel.
     const tabs = host.channel?.('store', (news) => this.#hear(news as StoreNews));

@@ -91,13 +91,15 @@ function committedPart(
   { stored, layout, damage }: SpaceReading, replica: ReplicaId,
 ): SpaceReading | undefined {
   if (stored === undefined || damage?.base === true) return undefined;
-  const { tables, ledger, entries } = stored;
+  const { tables, ledger, entries, folded } = stored;
   const { history, csn, at, lamport, unreturning, baseUs } = stored.head;
   const head = {
     history, csn, at, lamport, replica, ...(unreturning && { unreturning }),
     ...(baseUs && { baseUs }),
   };
-  const rows = { head, tables, ledger, entries, updates: [], conflicts: [], undos: [], issued: 0 };
+  const rows = {
+    head, tables, ledger, entries, folded, updates: [], conflicts: [], undos: [], issued: 0,
+  };
   return { stored: rows, layout, damage: undefined };
 }
 

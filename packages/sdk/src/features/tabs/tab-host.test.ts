@@ -12,6 +12,7 @@ import { promised } from '../../host/promised.js';
 import { OxbowError, SDK_VERSION, type SpaceId } from '../../protocol/index.js';
 import { closeTimeoutMs, lingerMs, spacesOpenMax } from '../../protocol/data/limits.js';
 import { writeBundle } from '../../protocol/exchange/bundle.js';
+import { conflictKey } from '../../replica/disk/store-keys.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
 import { OneSpace } from '../../replica/testing/one-space.js';
 import { shelfApp as app } from '../../replica/testing/shelf-app.js';
@@ -322,6 +323,22 @@ describe('tabs of one profile', () => {
     server.isDown = false;
     await pass(60_000);
     expect([items(b, 'committed'), b.unsettledCount]).toEqual([['x@a', 'y@a', 'z@a'], 0]);
+  });
+
+  test('report a conflict whose record is missing when another tab takes over', async () => {
+    const { start, pass, storage } = profile();
+    const one = await start();
+    const two = await start();
+    const space = await one.open();
+    await two.open();
+    const { id } = space.mutate('move', { id: 'x', shelf: 'b' }, 1);
+    await pass(1_000);
+    const store = await promised<Store>((done) => storage.share(done));
+    await promised<void>((done) => store.write([{ kind: 'delete', collection: 'meta', key: conflictKey(ROOM, id) }], done));
+    await promised<void>((done) => store.close(done));
+    await one.crash();
+    await pass(3_000);
+    expect(two.reports).toEqual(['store-damaged']);
   });
 
   test('lose only the update whose record is damaged, if the tab that takes over has nothing but the disk', async () => {

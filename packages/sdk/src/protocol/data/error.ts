@@ -61,6 +61,7 @@ export class OxbowError extends Error {
     this.code = code;
   }
 
+  /** @hidden */
   static override [Symbol.hasInstance](value: unknown): value is OxbowError {
     return typeof value === 'object' && value !== null && MARK in value;
   }

@@ -69,23 +69,29 @@ export function asType(json: unknown, type: string): readonly unknown[] {
   if (type === 'Date') return looksLikeDate(json) ? [new Date(json)] : editedDate(json);
   if (type === 'bigint') return typeof json === 'string' && /^-?\d{1,4096}$/.test(json) ? [BigInt(json)] : [];
   if (type === 'Set') return Array.isArray(json) ? [new Set(json)] : [];
-  if (type === 'Map') return Array.isArray(json) && json.every(isPair) ? [new Map(json)] : [];
+  if (type === 'Map') return Array.isArray(json) && json.every(isPair) ? mapOf(json) : [];
   if (type === 'undefined') return json === undefined || json === null ? [undefined] : [];
   if (type === '-0') return json === 0 ? [-0] : [];
   return NUMBERS.includes(type) && json === null ? [Number(type)] : [];
 }
 
+/** Of two entries with the same key, a `Map` would keep only the last. */
+function mapOf(entries: readonly [unknown, unknown][]): readonly unknown[] {
+  const map = new Map(entries);
+  return map.size === entries.length ? [map] : [];
+}
+
 /**
- * RFC 3339, and what PostgreSQL prints. Without its zone, a time would be ambiguous. A `Date` keeps
- * three digits of the fraction.
+ * RFC 3339, and what PostgreSQL and `%z` print. Without its zone, a time would be ambiguous. A
+ * `Date` keeps three digits of the fraction.
  */
 const EDITED_DATE =
-  /^(\d{4}-\d\d-\d\d)[T ]([\d:]{8})(?:(\.\d{1,3})\d{0,6})?(Z|[+-]\d\d(?::\d\d)?)$/;
+  /^(\d{4}-\d\d-\d\d)[T ]([\d:]{8})(?:(\.\d{1,3})\d{0,6})?(?:Z|([+-]\d\d)(?::?(\d\d))?)$/;
 
 function editedDate(json: unknown): readonly Date[] {
   const match = typeof json === 'string' ? EDITED_DATE.exec(json) : undefined;
-  const [, day, time, fraction = '', zone = ''] = match ?? [];
-  const date = new Date(`${day}T${time}${fraction}${zone}${zone.length === 3 ? ':00' : ''}`);
+  const [, day, time, fraction = '', hours = '+00', minutes = '00'] = match ?? [];
+  const date = new Date(`${day}T${time}${fraction}${hours}:${minutes}`);
   // `Date` takes 30 February for a day in March.
   return looksLikeDate(`${day}T00:00:00.000Z`) && !Number.isNaN(date.getTime()) ? [date] : [];
 }

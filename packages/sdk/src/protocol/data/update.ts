@@ -30,7 +30,8 @@ export interface Context {
   readonly vector: VersionVector;
   /**
    * How far the update's `at` is ahead of its author's clock, so that it draws other random numbers
-   * than the updates with the same id in other spaces. Commits leave it out.
+   * than the updates with the same id in other spaces. An update must draw the same numbers with
+   * and without this field, because commits leave it out and stored updates may lack it.
    */
   readonly aheadMs?: number | undefined;
   /**
@@ -48,7 +49,7 @@ export interface Context {
   /**
    * The histories of those commits, which are added like `dates`. Unlike a date, a history is right
    * even if the clock of a restored server is behind. The retry of a lost commit says `lost`.
-   * Commits leave it out.
+   * If a stored update lacks it, only the dates count. Commits leave it out.
    */
   readonly histories?: Readonly<Record<SpaceId, string>> | undefined;
   /**
@@ -62,13 +63,14 @@ export interface Context {
    * of the last one in each run of consecutive ids. A number alone is not enough, because a copy
    * may use it too. Only the first update that follows a signed one names it. Each needed update of
    * another device is also listed under its present id, with the first one in `formerly` if it was
-   * reissued. A reissue adds the needed updates whose outcomes are unknown. Commits leave it out.
+   * reissued. A reissue adds the needed updates whose outcomes are unknown. If a stored update
+   * lacks it, any update with a seen number counts as the one that was seen. Commits leave it out.
    */
   readonly seen?: readonly (UpdateId & Pick<Update, 'at' | 'formerly'>)[] | undefined;
   /**
-   * The commits of other devices that the author had seen, and that a server has lost without a
-   * recovery. Few of them come again, so nobody waits for them. It is empty in a retry that has
-   * only `seen` from the lost history. Commits leave it out.
+   * The commits that the author had seen and that a server has lost without a recovery, apart from
+   * those in its conflicts. Few of them come again, so nobody waits for them. It is empty in a
+   * retry that has only `seen` from the lost history. Commits leave it out.
    */
   readonly lost?: VersionVector | undefined;
   /**
@@ -90,7 +92,8 @@ export interface Context {
   readonly was?: FormerPlace | undefined;
   /**
    * The rows that the update's first run has replaced with `put`, without having read them. It is
-   * empty if the author had no commits, although `csn` was renewed. Commits leave it out.
+   * empty if the author had no commits, although `csn` was renewed. If a stored update lacks it,
+   * only the server's commits show whether a `put` erases an unseen write. Commits leave it out.
    */
   readonly replaced?: readonly ReplacedRow[] | undefined;
   /**
@@ -100,7 +103,8 @@ export interface Context {
   readonly overwrites?: boolean | undefined;
   /**
    * Only in the commits that a device keeps: the hashes of the rows that the update has inserted.
-   * If a restore loses the commit, they show which pending updates edit those rows.
+   * If a restore loses the commit, they show which pending updates edit those rows. Without them,
+   * no edit is tied to the lost insert.
    */
   readonly inserted?: readonly number[] | undefined;
 }
@@ -110,7 +114,8 @@ export interface Context {
  * the commits up to `csn` wrote there, and the pending updates of other devices in `seen`.
  *
  * If pending updates had written the row, the server may give it other values. `shown` then has the
- * `hashOfField` of each field as the author saw it, and `earlier` some that it saw before.
+ * `hashOfField` of each field as the author saw it, and the `hashOfRemoval` of each that the put
+ * drops. `earlier` has some values that the author saw before.
  */
 export type ReplacedRow = readonly [
   name: number, hash: number, csn: number,
@@ -185,7 +190,8 @@ export interface Needs {
   readonly undoneAs?: Outcome | undefined;
   /**
    * The ID and the time of the conflict that this update retries. Two tabs can do that without
-   * knowing of each other, so the server lets only one retry take effect.
+   * knowing of each other, so the server lets only one retry take effect. A stored retry without
+   * this field is always applied.
    */
   readonly retries?: (UpdateId & {
     readonly at: number;
@@ -228,6 +234,8 @@ export interface Order {
 export interface EditedRow extends UpdateId {
   /** The home of that insert, which need not be the space of the row. */
   readonly space: SpaceId;
+  /** The time of that insert, because a copy of its device may give the ID to another update. */
+  readonly at: number;
   /** The `rowHash` of the row. */
   readonly row: number;
   /**
@@ -235,6 +243,11 @@ export interface EditedRow extends UpdateId {
    * row has got its key in a rebase.
    */
   readonly needsProof: boolean;
+  /**
+   * Set by the sender once the insert has left its log. `unsure` means that it has left without a
+   * commit that the sender knows to exist. `committed` is only said of an insert of another home.
+   */
+  readonly settled?: 'committed' | 'unsure' | undefined;
 }
 
 export interface Update {

@@ -38,6 +38,8 @@ export interface SenderConfig {
   readonly Commits?: typeof CommitSender | undefined;
   /** Whether the peer sends us commits, and with them the outcomes of our updates. */
   readonly feed: () => Feed;
+  /** True while all committed rows are on their way from the peer. */
+  readonly isLoading?: (() => boolean) | undefined;
   /** Undefined: the link has no other spaces. */
   readonly hasSent?: Sending['hasSent'] | undefined;
   /** A message ends at this size, unless it has only one update, commit or row. */
@@ -268,12 +270,18 @@ export class ExchangeSender {
   #peekUpdate(): Update | undefined {
     if (this.#takenFrom >= this.#taken.length) {
       const run = this.#config.holder.tentativeAfter(this.#cursor, ITEMS_AT_ONCE);
+      const isEarly = this.#open?.wants === 'updates' && this.#config.isLoading?.() === true;
+      if (isEarly && run.updates.some(this.#editsRowOfOther)) return undefined;
       this.#taken = run.updates;
       this.#takenFrom = 0;
       this.#cursor = run.cursor;
     }
     return this.#taken[this.#takenFrom];
   }
+
+  /** The rows that are on their way may cast doubt on the insert, which the edit then says. */
+  readonly #editsRowOfOther = ({ id, edits = [] }: Update): boolean =>
+    edits.some(({ space, replica }) => space === this.#config.space && replica !== id.replica);
 
   /**
    * Whether the peer still needs the update. It may have been committed since it was read from the

@@ -85,7 +85,7 @@ export class Exchange {
     this.#sender = new ExchangeSender({
       space, holder, self, peer, out, isAuthority: wants !== 'all',
       Commits, messageChars, hasSent: config.hasSent, isQuiet: config.isQuiet,
-      feed: () => this.#receiver.feed,
+      feed: () => this.#receiver.feed, isLoading: () => this.#receiver.isTransferring,
     });
     this.#receiver = new ExchangeReceiver({
       space, holder, wants, peer, round: config.round,

@@ -176,11 +176,16 @@ export class LinkExchanges {
       if (this.#ready.size > 0) this.#config.pumpSoon();
       return;
     }
-    const ack = isCounted(message.kind) ? this.#flow.onReceived(chars, nowMs) : undefined;
-    if (ack !== undefined) this.#send(ack);
+    if (isCounted(message.kind)) this.acknowledge(chars, nowMs);
     const exchange = this.#exchanges.get(message.space);
     if (exchange !== undefined) this.#toExchange(exchange, message, chars);
     else this.#toNobody(message);
+  }
+
+  /** Counts a frame as received. Pass a length of 0 to `onMessage` if it is handled only later. */
+  acknowledge(chars: number, nowMs: number): void {
+    const ack = this.#flow.onReceived(chars, nowMs);
+    if (ack !== undefined) this.#send(ack);
   }
 
   /**

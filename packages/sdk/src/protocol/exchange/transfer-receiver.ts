@@ -11,7 +11,7 @@ import {
   type Transferred,
 } from '../wire/message.js';
 import type { PageStaging } from './page-staging.js';
-import { pageHash } from '../wire/page.js';
+import { checksum, pageHash } from '../wire/page.js';
 import { encodeRows, readLedgerLine } from '../wire/record-codec.js';
 import type { LedgerLine } from '../data/update.js';
 
@@ -23,6 +23,7 @@ export class TransferReceiver {
   readonly #pages: SnapshotPage[] = [];
   readonly #ledger: LedgerLine[] = [];
   #nextIndex = 0;
+  #hashOfPages = checksum('');
   /** How many rows the complete pages have. */
   #rows = 0;
 
@@ -53,6 +54,7 @@ export class TransferReceiver {
       return 'gap';
     }
     this.#nextIndex += 1;
+    this.#hashOfPages = checksum(this.#hashOfPages + page.hash);
     if (page.table === LEDGER_TABLE) this.#ledger.push(...rows.map(ledgerLine));
     else {
       this.#pages.push({ table: page.table, hash: page.hash, rows });
@@ -80,6 +82,7 @@ export class TransferReceiver {
   /** All committed rows of the transfer; undefined if something is missing. */
   complete(end: Transferred): ReceivedBase | undefined {
     if (end.csn !== this.head.csn || end.pages !== this.#nextIndex) return undefined;
+    if (end.hash !== undefined && end.hash !== this.#hashOfPages) return undefined;
     const { history, csn, at, lamport, outcomesSince, deletedCsn, erasedCsn } = this.head;
     const { returningCsn, timestampUs } = this.head;
     const head = { history, csn, at, lamport, outcomesSince, deletedCsn, erasedCsn, returningCsn };

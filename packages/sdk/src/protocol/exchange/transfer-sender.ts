@@ -9,7 +9,7 @@ import type { BaseSnapshot, SnapshotPage } from '../wire/holder.js';
 import type { SpaceId } from '../data/ids.js';
 import * as limits from '../data/limits.js';
 import type { BegunPage, Have, Page, PageRow, SpaceMessage } from '../wire/message.js';
-import { ledgerPages } from '../wire/page.js';
+import { checksum, ledgerPages } from '../wire/page.js';
 import { rememberRowLines, rowLines } from '../wire/record-codec.js';
 
 export class TransferSender {
@@ -30,6 +30,7 @@ export class TransferSender {
    */
   #begun: readonly BegunPage[] | undefined;
   #index = 0;
+  #hashOfPages = checksum('');
   #beats = 0;
   #isDone = false;
 
@@ -79,11 +80,14 @@ export class TransferSender {
     const next = this.#pages.next();
     if (next.done === true) {
       this.#isDone = true;
-      return this.#out({ kind: 'transferred', space: this.#space, csn, pages: this.#index });
+      return this.#out({
+        kind: 'transferred', space: this.#space, csn, pages: this.#index, hash: this.#hashOfPages,
+      });
     }
     const { table, hash, rows } = next.value;
     const index = this.#index;
     this.#index += 1;
+    this.#hashOfPages = checksum(this.#hashOfPages + hash);
     invariant(index < limits.pagesPerTransferMax, 'a base has at most pagesPerTransferMax pages');
     const head = { kind: 'page', space: this.#space, csn, index, table, hash } as const;
     if (!this.#have.includes(numberOf(hash))) return this.#sendRows(head, rows);

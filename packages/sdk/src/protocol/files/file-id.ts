@@ -5,6 +5,7 @@
  *
  * Nothing here calculates a hash. The caller does, with WebCrypto or with Node.
  */
+import { bytesToHex } from '@noble/hashes/utils.js';
 
 declare const brand: unique symbol;
 export type FileId = string & { readonly [brand]: 'FileId' };
@@ -45,7 +46,7 @@ export const isFileId = (value: unknown): value is FileId =>
 
 export const fileIdOf = (size: number, hashOfList: Uint8Array): FileId =>
   // reason: this is the form of an id.
-  `oxfile:${size}:${hexOf(hashOfList)}` as FileId;
+  `oxfile:${size}:${bytesToHex(hashOfList)}` as FileId;
 
 /** In bytes. */
 export const sizeOfFile = (id: FileId): number => Number(id.split(':')[1]);
@@ -64,7 +65,4 @@ export const hashOfList = (id: FileId): string => id.slice(-2 * HASH_BYTES);
 
 /** The SHA-256 that a chunk must have, in hex. */
 export const hashOfChunk = (list: Uint8Array, chunk: number): string =>
-  hexOf(list.subarray(chunk * HASH_BYTES, (chunk + 1) * HASH_BYTES));
-
-export const hexOf = (bytes: Uint8Array): string =>
-  Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
+  bytesToHex(list.subarray(chunk * HASH_BYTES, (chunk + 1) * HASH_BYTES));

@@ -77,7 +77,7 @@ export const messages: readonly Message[] = [
     kind: 'page', space: S, csn: 12, index: 3, table: 'booking', hash: 'dd',
     rows: [['s:c', { a: 1 }]], from: 7, more: true,
   },
-  { kind: 'transferred', space: S, csn: 12, pages: 3 },
+  { kind: 'transferred', space: S, csn: 12, pages: 3, hash: '0123456789abcdef' },
   { kind: 'ack', received: 123_456 },
   { kind: 'leave', space: S },
   { kind: 'fail', code: 'forbidden', message: 'No.', space: S, sendingOnly: true, retryMs: 500 },

@@ -166,6 +166,7 @@ function readRareMessage(kind: Rare, fields: Fields): Message {
         space: spaceId(fields.space, 'space'),
         csn: integer(fields.csn, 'csn'),
         pages: integer(fields.pages, 'pages', 0, limits.pagesPerTransferMax),
+        ...(fields.hash !== undefined && { hash: hash(fields.hash, 'hash') }),
       };
     case 'held':
       return {

@@ -5,8 +5,10 @@ import {
 } from '../index.js';
 
 // reason: test data may use any text as an id.
-const edit = (replica: string, space: string, seq: number): EditedRow =>
-  ({ replica: replica as ReplicaId, space: space as SpaceId, seq, row: 7 * seq, needsProof: seq === 2 });
+const edit = (replica: string, space: string, seq: number): EditedRow => ({
+  replica: replica as ReplicaId, space: space as SpaceId, seq, at: 1_000 + seq % 3, row: 7 * seq, needsProof: seq % 2 === 0,
+  settled: ([undefined, 'committed', 'unsure'] as const)[seq % 3],
+});
 
 const edits = [edit('ann', 'team', 1), edit('ann', 'team', 2), edit('ann', 'home', 3), edit('ben', 'home', 4)];
 
@@ -21,7 +23,8 @@ describe('the rows of an update', () => {
   });
 
   it.each([
-    { inserts: ['a'] }, { inserts: {} }, { edits: [[1, 2, 0]] }, { edits: [[0, 2, 0, 'ann', 'team']] }, { edits: [7] },
+    { inserts: ['a'] }, { inserts: {} }, { edits: [[1, 2, 0, 5]] }, { edits: [[0, 2, 0, 5, 'ann', 'team']] },
+    { edits: [[1, 2, 0, -5, 'ann', 'team']] }, { edits: [7] },
   ])('are refused as %j', (fields) => {
     const text = JSON.stringify({ ...JSON.parse(encodeUpdate(update)), ...fields });
 

@@ -270,6 +270,11 @@ export interface Transferred {
   readonly space: SpaceId;
   readonly csn: number;
   readonly pages: number;
+  /**
+   * A checksum of the pages' hashes, in their order. Two transfers of one commit may list other
+   * replicas, so a late page of the first can pass for one of the second. 0.11 leaves it out.
+   */
+  readonly hash?: string;
 }
 /**
  * Flow control: how many chars of frames were received on this link so far, of the kinds that are
@@ -381,7 +386,7 @@ export type Message =
 export const isCounted = (kind: Message['kind']): boolean =>
   kind === 'updates' || kind === 'commits' || kind === 'page';
 
-/** A recovery that is under way, as `health.recovery` shows it. See docs/previews/recovery.md. */
+/** A recovery that is under way, as `health.recovery` shows it. See docs/operate/recovery.md. */
 export interface RecoveryInfo {
   /** When the server stops waiting for lost work at the latest, in milliseconds since 1970. */
   readonly endsAt: number;

@@ -166,21 +166,30 @@ export function updateText(update: Update): string {
     `${rest === '}' ? '' : ','}${rest}`;
 }
 
-/** One update may edit thousands of rows, so it names a replica and a space only once. */
+const SETTLED = [undefined, 'committed', 'unsure'] as const;
+
+/**
+ * One update may edit thousands of rows, so it names a replica and a space only once, and gives
+ * each time as the difference to the one before.
+ */
 function editTuple(edit: EditedRow, index: number, all: readonly EditedRow[]): unknown[] {
-  const { seq, row, needsProof, replica, space } = edit;
-  const isSame = all[index - 1]?.replica === replica && all[index - 1]?.space === space;
-  return [seq, row, Number(needsProof), ...isSame ? [] : [replica, space]];
+  const { seq, at, row, needsProof, settled, replica, space } = edit;
+  const last = all[index - 1];
+  const isSame = last?.replica === replica && last.space === space;
+  const flags = Number(needsProof) + 2 * SETTLED.indexOf(settled);
+  return [seq, row, flags, at - (last?.at ?? 0), ...isSame ? [] : [replica, space]];
 }
 
 function readEdits(value: unknown): EditedRow[] {
   let last: EditedRow | undefined;
   return list(value, 'edits', limits.updateCharsMax, (one) => {
-    const parts = list(one, '', 5, (part) => part);
-    const [seq, row, flag, replica = last?.replica, space = last?.space] = parts;
+    const parts = list(one, '', 6, (part) => part);
+    const [seq, row, given, later, replica = last?.replica, space = last?.space] = parts;
+    const flags = integer(given, 'flags');
+    const at = (last?.at ?? 0) + integer(later, 'at', Number.MIN_SAFE_INTEGER);
     return last = {
       ...idIn({ replica, seq }), space: spaceId(space, 'space'), row: integer(row, 'row'),
-      needsProof: flag === 1,
+      at: integer(at, 'at'), needsProof: flags % 2 === 1, settled: SETTLED[flags >> 1],
     };
   });
 }

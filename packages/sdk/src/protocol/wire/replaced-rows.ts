@@ -47,6 +47,9 @@ export const fieldOf = (row: Row, name: string): Value =>
 export const hashOfField = (row: Row, name: string): number =>
   quickHash(fieldOf(row, name), quickHash(name));
 
+/** Says that a put drops a field which its author saw. */
+export const hashOfRemoval = (name: string): number => quickHash(name);
+
 /** The names of the fields that either row has. */
 export function fieldsOfBoth(row: Row, other: Row): string[] {
   const names = Object.keys(row);

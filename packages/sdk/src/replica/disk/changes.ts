@@ -119,6 +119,8 @@ export interface StoredReplicaSpace {
   readonly ledger: readonly LedgerLine[];
   /** The most recent commits, in csn order without gaps, up to `head.csn`. May be empty. */
   readonly entries: readonly CommitEntry[];
+  /** The recent commits before `entries`, if any. Pages or folds have their rows already. */
+  readonly folded?: UnreadCommits | undefined;
   /** The own commits before those, without effects (`RecentLog.older`). */
   readonly older?: UnreadCommits;
   /** In any order. */

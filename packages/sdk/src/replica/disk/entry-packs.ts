@@ -37,7 +37,7 @@ export class EntryPacks {
 
   /**
    * The committed rows are stored in pages. This is the length of all entries whose changes are
-   * missing in the pages. The next start has to read these entries and apply them.
+   * missing in the pages and folds. The next start has to decode these entries and apply them.
    */
   get charsOver(): number {
     return this.#charsOver;
@@ -51,8 +51,8 @@ export class EntryPacks {
   }
 
   /** Must be called at the start for each record on disk, in csn order. */
-  found(key: string, entries: readonly CommitEntry[], chars: number): void {
-    this.#packs.push({ key, last: entries.at(-1)?.csn ?? 0, chars });
+  found(key: string, last: number, chars: number): void {
+    this.#packs.push({ key, last, chars });
     this.#charsOver += chars;
   }
 
@@ -74,7 +74,7 @@ export class EntryPacks {
       if (first === undefined) return;
       const [key, record] = [entryKey(this.#prefix, first.csn), sealed(lines.join('\n'))];
       records.push([key, record]);
-      this.found(key, pack, record.length);
+      this.found(key, pack.at(-1)?.csn ?? 0, record.length);
       [lines, pack, chars] = [[], [], 0];
     };
     for (const entry of this.#added) {
@@ -89,7 +89,7 @@ export class EntryPacks {
     return records;
   }
 
-  /** Must be called when the pages contain the changes of all commits up to `csn`. */
+  /** Must be called when pages and folds contain the changes of all commits up to `csn`. */
   reached(csn: number): void {
     this.#charsOver = 0;
     for (const { last, chars } of this.#packs) if (last > csn) this.#charsOver += chars;

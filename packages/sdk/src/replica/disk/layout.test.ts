@@ -4,11 +4,11 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import * as fc from 'fast-check';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { runs } from '../../../../../test/chance.js';
 import { defineApp, Tables } from '../../model/index.js';
 import {
-  cutPages, ledgerLineOf, OxbowError, updateKey,
+  cutPages, ledgerLineOf, OxbowError, tabId, updateKey,
   type BaseSnapshot, type CommitEntry, type Effect, type LedgerLine, type ReplicaId, type Update,
   type UpdateId,
 } from '../../protocol/index.js';
@@ -19,7 +19,8 @@ import type { PersistOp } from '../primitives/outputs.js';
 import type { Content, LayoutBounds, SpaceLayout } from './layout.js';
 import { readSpace, type SpaceReading } from './layout-reading.js';
 import {
-  headKey, pageEndsKey, pagesKey, sealed, spaceRange, type Records, type StoredRecords,
+  headKey, pageEndsKey, pageKey, pagesKey, sealed, spaceRange, unsealed,
+  type Records, type StoredRecords,
 } from './store-keys.js';
 
 const SPACE = 'team-42';
@@ -29,7 +30,10 @@ const TABLES = ['a', 'b', 'unknown'];
 const BOUNDS: LayoutBounds = {
   pageCharsMin: 120, pageCharsTarget: 240, pageCharsMax: 480, rowsPerPageMax: 8,
   checkpointEntriesMin: 3, checkpointCharsMin: 1000, largeTablePages: 3, pagesPerWriteMax: 2,
+  pagesPerCheckpoint: 16, foldEntriesMin: Infinity, foldCharsMin: Infinity,
 };
+/** A few pages make a space large enough for folds. */
+const FOLDING: LayoutBounds = { ...BOUNDS, checkpointEntriesMin: 4, pagesPerCheckpoint: 1, foldEntriesMin: 2 };
 const app = defineApp({ name: 'layout', version: 1, tables: {}, mutations: {} });
 
 type Collection = PersistOp['collection'];
@@ -112,13 +116,19 @@ class Model {
 
 class Rig {
   readonly disk = new Disk();
-  layout: SpaceLayout = this.restore().layout;
+  readonly #bounds: LayoutBounds;
+  layout: SpaceLayout;
   model = new Model();
   saved = new Model();
   seq = 0;
 
+  constructor(bounds = BOUNDS) {
+    this.#bounds = bounds;
+    this.layout = this.restore().layout;
+  }
+
   restore(replica = ME): SpaceReading {
-    return readSpace(SPACE, this.disk.read(), { replica, bounds: BOUNDS });
+    return readSpace(SPACE, this.disk.read(), { replica, bounds: this.#bounds });
   }
 
   get held(): Content {
@@ -148,10 +158,10 @@ class Rig {
     this.layout.headChanged(model.head);
   }
 
-  addUpdate(replica: ReplicaId): void {
+  addUpdate(replica: ReplicaId, vector: Record<string, number> = { peer: 3 }): void {
     const id = { replica, seq: ++this.seq };
     const update: Update = {
-      id, lamport: id.seq, context: { csn: 0, vector: { [ANN]: 3 } }, name: 'book', version: 2,
+      id, lamport: id.seq, context: { csn: 0, vector }, name: 'book', version: 2,
       args: { when: new Date(id.seq), big: 10n, text: '😀' }, at: id.seq,
     };
     const stored = id.seq % 3 === 0
@@ -273,6 +283,9 @@ class Rig {
   }
 }
 
+const commitsOf = (stored: StoredReplicaSpace | undefined): CommitEntry[] =>
+  [...stored?.folded?.all ?? [], ...stored?.entries ?? []];
+
 function expectSame(stored: StoredReplicaSpace, model: Model): void {
   expectEqual(stored.head, model.head);
   const loaded = new Tables(app);
@@ -285,8 +298,9 @@ function expectSame(stored: StoredReplicaSpace, model: Model): void {
   expectEqual(dump(loaded), dump(model.tables));
   expectEqual(byReplica(stored.ledger), byReplica(model.ledger()));
   const kept = model.entries.filter(({ csn }) => csn > model.trimmed);
-  expectEqual(stored.entries.slice(stored.entries.length - kept.length), kept);
-  expectEqual(model.entries.slice(model.entries.length - stored.entries.length), stored.entries);
+  const entries = commitsOf(stored);
+  expectEqual(entries.slice(entries.length - kept.length), kept);
+  expectEqual(model.entries.slice(model.entries.length - entries.length), entries);
   expectSameTentative(stored, model);
 }
 
@@ -385,8 +399,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 /** Without `max`, fast-check would stop at ten steps. */
 const history = fc.array(step, { maxLength: 80, size: 'max' });
 
-function play(steps: readonly Step[]): Rig {
-  const rig = new Rig();
+function play(steps: readonly Step[], rig = new Rig()): Rig {
   for (const one of steps) one(rig);
   rig.flush();
   return rig;
@@ -435,8 +448,8 @@ const put = (key: string, n = 0): Effect => ({ table: 'a', key, row: { n, text: 
 const keys = (from: number, to: number): string[] =>
   Array.from({ length: to - from }, (_, n) => `k${String(from + n).padStart(3, '0')}`);
 
-function rigWithPages(): Rig {
-  const rig = new Rig();
+function rigWithPages(bounds = BOUNDS): Rig {
+  const rig = new Rig(bounds);
   rig.replaceBase('h1', 4, keys(0, 60).map((key) => put(key)));
   rig.addUpdate(ME);
   rig.flush();
@@ -526,7 +539,7 @@ describe('rewriting the pages of committed rows on disk', () => {
     rig.trim(1);
     rig.flush();
     expect(rig.disk.records('entries').size).toBe(1);
-    expect(rig.restore().stored?.entries).toHaveLength(4);
+    expect(commitsOf(rig.restore().stored)).toHaveLength(4);
     rig.trim(0);
     rig.flush();
     expect(rig.disk.records('entries').size).toBe(0);
@@ -574,6 +587,83 @@ describe('a space with many pages', () => {
       rig.flush();
     }
     expect(rig.layout.needsCheckpoint).toBe(true);
+  });
+});
+
+describe('folding the commits of a space with many pages', () => {
+  const storedJson = (rig: Rig, key: string) => JSON.parse(unsealed(rig.disk.records('meta').get(key)) ?? '');
+  const foldKeys = (rig: Rig): string[] =>
+    (storedJson(rig, pagesKey(SPACE)).folds ?? []).map((page: number) => pageKey(SPACE, page));
+
+  /** One row was changed three times, one was deleted, and one was added to a new table. */
+  function rigWithFold(): Rig {
+    const rig = rigWithPages(FOLDING);
+    for (const n of [1, 2, 3]) rig.commit(ANN, [put('k001', n)]);
+    rig.commit(ANN, [{ table: 'a', key: 'k030', row: null }, { table: 'b', key: 'k', row: { when: new Date(7) } }]);
+    rig.checkpoint(1e6);
+    expect(foldKeys(rig)).toHaveLength(1);
+    return rig;
+  }
+
+  test('gives the same rows after any history, with crashes and a full disk', async () => {
+    await fc.assert(fc.property(history, (steps) => {
+      play(steps, rigWithFold());
+    }), { numRuns: runs(200) });
+  });
+
+  test('rewrites no page, stores only the last version of a row, and lets the commits go', () => {
+    const before = [...rigWithPages(FOLDING).disk.records('pages')];
+    const rig = rigWithFold();
+    rig.trim(0);
+    rig.flush();
+    const pages = [...rig.disk.records('pages')];
+    expect(pages.slice(0, -1)).toEqual(before);
+    expect(pages.at(-1)?.[1].match(/"n":\d/g)).toEqual(['"n":3']);
+    expect(rig.disk.records('entries').size).toBe(0);
+  });
+
+  test('lets a start parse neither the folded rows nor their commits', () => {
+    const rig = rigWithFold();
+    using parse = vi.spyOn(JSON, 'parse');
+    const { stored } = rig.restore();
+    const parsedRows = () => parse.mock.calls.filter(([text]) => text.includes('"n":3'));
+    expect(parsedRows()).toEqual([]);
+    stored?.tables[0]?.pages[0]?.pairs();
+    expect(parsedRows()).toHaveLength(1);
+  });
+
+  test('raises the version of the layout only with the first fold', () => {
+    expect(storedJson(rigWithPages(FOLDING), headKey(SPACE)).layout).toBe(3);
+    const rig = rigWithFold();
+    rig.crash();
+    rig.commit(ANN, []);
+    rig.flush();
+    expect(storedJson(rig, headKey(SPACE)).layout).toBe(4);
+  });
+
+  test('deletes a fold once the pages have its rows, even if the program restarts after each small write', () => {
+    const rig = rigWithFold();
+    const [first] = foldKeys(rig);
+    for (const key of [...keys(0, 60), ...keys(0, 30)]) {
+      rig.commit(ANN, [put(key, 5)]);
+      rig.checkpoint(1_500);
+      rig.crash();
+    }
+    expect(foldKeys(rig)).not.toContain(first);
+    rig.replaceBase('h1', 5, []);
+    rig.flush();
+    expect(foldKeys(rig)).toEqual([]);
+    expect(rig.disk.records('pages').size).toBe(storedJson(rig, pagesKey(SPACE)).pages.length);
+  });
+
+  test.each(['damaged', 'missing'])('loses the committed rows, but no update, if a fold is %s', (fault) => {
+    const rig = rigWithFold();
+    const [key = ''] = foldKeys(rig);
+    if (fault === 'missing') rig.disk.records('pages').delete(key);
+    else rig.disk.damage('pages', () => key, (text) => text.replace('"n":3', '"n":4'));
+    const { stored, damage } = rig.restore();
+    expect(damage).toEqual({ keys: [key], base: true, identity: false });
+    expect(stored?.updates).toEqual([...rig.model.updates.values()]);
   });
 });
 
@@ -711,7 +801,7 @@ describe('a space with damaged records on disk', () => {
     rig.disk.damage('entries', () => entries[1], () => 'gone');
     const older = rig.restore();
     expect(older.damage).toEqual({ keys: [entries[1]], base: false, identity: false });
-    expect(older.stored?.entries.map(({ csn }) => csn)).toEqual([3, 4, 5].map((n) => rig.model.csn - 5 + n));
+    expect(commitsOf(older.stored).map(({ csn }) => csn)).toEqual([3, 4, 5].map((n) => rig.model.csn - 5 + n));
     rig.disk.damage('entries', () => entries[4], () => 'gone');
     expect(rig.restore().damage).toMatchObject({ base: true, identity: false });
   });
@@ -732,6 +822,21 @@ describe('a space with damaged records on disk', () => {
     }
   });
 
+  test('needs a new replica id if an own update builds on one of another tab whose record is missing', () => {
+    const rig = new Rig();
+    const otherTab = tabId(ME, 1);
+    rig.addUpdate(ME);
+    rig.flush();
+    rig.addUpdate(otherTab);
+    rig.flush();
+    rig.addUpdate(ME, { [otherTab]: 2 });
+    rig.flush();
+    expect(rig.restore().damage).toBeUndefined();
+    const records = rig.disk.records('updates');
+    records.delete([...records.keys()].find((key) => key.includes(otherTab)) ?? '');
+    expect(rig.restore().damage).toMatchObject({ base: false, identity: true });
+  });
+
   test('loses only the conflict whose record is damaged', () => {
     const rig = new Rig();
     for (const n of [0, 1, 2]) rig.putConflict(n);
@@ -745,10 +850,10 @@ describe('a space with damaged records on disk', () => {
 
 test('a store that a newer version of this SDK has written is refused', () => {
   const rig = rigWithPages();
-  const head = sealed(JSON.stringify({ layout: 4, anything: true }));
+  const head = sealed(JSON.stringify({ layout: 5, anything: true }));
   rig.disk.write([{ kind: 'put', collection: 'meta', key: headKey(SPACE), value: head }]);
   expect(() => rig.restore()).toThrowError(OxbowError);
-  expect(() => rig.restore()).toThrowError(/found layout 4, this one knows 3/);
+  expect(() => rig.restore()).toThrowError(/found layout 5, this one knows 4/);
 });
 
 describe('updates that are written to disk together', () => {

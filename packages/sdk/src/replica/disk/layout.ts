@@ -6,8 +6,8 @@
  * The committed rows are stored in pages of many rows. New commits are stored beside the pages, as
  * *entries* with the changed rows. In quiet times the pages are rewritten with these changes (a
  * *checkpoint*), and entries that all pages contain are deleted. After any write, pages and entries
- * together give the rows after the last commit, so a crash needs no repair. `csn` is the number of
- * a commit.
+ * together give the rows after the last commit, so a crash needs no repair. A large space also
+ * keeps *folds* between the two (folds.ts). `csn` is the number of a commit.
  *
  * A page counts only when the list of pages (the *directory*) names it. So the many pages of a
  * first load can go ahead in small writes, and after a crash the next start deletes them.
@@ -17,8 +17,8 @@ import { indexesOf } from '../../model/rows/tables.js';
 import {
   cutPages, invariant, LEDGER_TABLE, ledgerPages,
   ledgerRow, tabNumberOf,
-  type BaseSnapshot, type CommitEntry, type LedgerLine, type PageRow, type ReplicaId, type Row,
-  type SnapshotPage, type Update, type UpdateId,
+  type BaseSnapshot, type CommitEntry, type KeyText, type LedgerLine, type PageRow, type ReplicaId,
+  type Row, type SnapshotPage, type Update, type UpdateId,
 } from '../../protocol/index.js';
 import { explain } from '../../protocol/data/explain.js';
 import * as limits from '../../protocol/data/limits.js';
@@ -30,8 +30,9 @@ import type { ConflictRecord } from '../outcomes/conflict.js';
 import { conflictText, undoText } from '../outcomes/conflict-text.js';
 import type { PersistOp, WriteAhead } from '../primitives/outputs.js';
 import { EntryPacks } from './entry-packs.js';
+import { Folds } from './folds.js';
 import type { PageEnd } from './page-ends.js';
-import { pageRecord, slotOfPage, type PageMap, type PageSlot } from './pages.js';
+import { pageRecord, slotOfPage, type Directory, type PageMap, type PageSlot } from './pages.js';
 import { PostponedCheckpoint } from './postponed-checkpoint.js';
 import { ordersOf } from './sorted-page.js';
 import {
@@ -42,13 +43,21 @@ import type { UndoRecord, Undos } from '../outcomes/undo.js';
 import type { UpdatePacks } from './update-packs.js';
 
 /** Increase it when older code would misread what this code writes. */
-export const LAYOUT_VERSION = 3;
+export const LAYOUT_VERSION = 4;
+/** A space has this version until its first fold, because only folds need the newer one. */
+export const UNFOLDED_LAYOUT_VERSION = 3;
+/**
+ * Takes the place of version 3 in a main record that counts conflicts. Version 0.11 would delete a
+ * conflict and leave the count, but it first replaces a main record whose version is below its own.
+ */
+const COUNTING_LAYOUT_VERSION = 2.5;
 
 /** The source of the rows for rewritten pages: a `SpaceReplica`. */
 export interface CheckpointSource {
   readonly head: SpaceHead;
   readonly base: {
     scan(table: string, index: string, range: Range, reverse: boolean): Hits;
+    row(table: string, key: KeyText): Row | undefined;
   };
   ledger(): readonly LedgerLine[];
   /**
@@ -86,6 +95,9 @@ export interface LayoutState {
   readonly pages: PageMap;
   /** All pages contain the changes of the commits up to this number. */
   readonly reached: number;
+  /** See `Directory.folded`. */
+  readonly folded?: number | undefined;
+  readonly folds?: Folds | undefined;
   readonly entries: EntryPacks;
   /** The records with older own commits (recent-log.ts). */
   readonly older?: EntryPacks | undefined;
@@ -102,6 +114,8 @@ export interface LayoutState {
   readonly added?: readonly string[];
   /** The keys of all records in `meta`. */
   readonly metaKeys?: readonly string[];
+  /** The conflicts whose records are intact. */
+  readonly conflicts?: readonly ConflictRecord[];
   /** The pages of large tables that lack the order of an index. Checkpoints rewrite them. */
   readonly unsorted?: readonly PageSlot[] | undefined;
 }
@@ -121,6 +135,8 @@ export interface WrittenHead {
    * wrote.
    */
   readonly issuedBySeat?: Readonly<Record<number, number>>;
+  /** How many conflicts are stored, because no other record would show that one is missing. */
+  readonly conflicts?: number;
 }
 
 /**
@@ -132,6 +148,15 @@ type Pending = Map<string, (() => string) | undefined>;
 export interface LayoutBounds extends PageBounds {
   readonly checkpointEntriesMin: number;
   readonly checkpointCharsMin: number;
+  /**
+   * A few hundred commits can touch every page of a space. So a checkpoint waits for its usual
+   * number of commits once for each so many pages, and a commit costs the disk the same in any
+   * large space.
+   */
+  readonly pagesPerCheckpoint: number;
+  /** A space that waits longer than usual folds its commits after so many, or so many chars. */
+  readonly foldEntriesMin: number;
+  readonly foldCharsMin: number;
   /** A table with this many pages is large. A smaller one is parsed and sorted in about a frame. */
   readonly largeTablePages: number;
   /** More new pages than this are written one by one. */
@@ -144,16 +169,13 @@ export interface LayoutOptions {
   readonly app?: Shapes;
 }
 
-/**
- * A few hundred commits can touch every page of a space. So a checkpoint waits for its usual number
- * of commits once for each so many pages, and a commit costs the disk the same in any large space.
- */
-const PAGES_PER_CHECKPOINT = 16;
-
 export const LAYOUT_BOUNDS: LayoutBounds = {
   ...PAGE_BOUNDS,
   checkpointEntriesMin: limits.checkpointEntriesMin,
   checkpointCharsMin: limits.checkpointCharsMin,
+  pagesPerCheckpoint: 16,
+  foldEntriesMin: limits.checkpointEntriesMin / 4,
+  foldCharsMin: limits.checkpointCharsMin / 4,
   largeTablePages: 3,
   pagesPerWriteMax: 16,
 };
@@ -166,6 +188,7 @@ export class SpaceLayout implements ReplicaChanges {
   readonly #updates: UpdatePacks;
   readonly #entries: EntryPacks;
   readonly #older: EntryPacks;
+  readonly #folds: Folds;
   readonly #postponed: PostponedCheckpoint;
   #isHeadDue = false;
   #head: SpaceHead;
@@ -178,6 +201,9 @@ export class SpaceLayout implements ReplicaChanges {
   #arePageEndsDue = false;
   #csn: number;
   #reached: number;
+  /** Pages and folds together contain the commits up to this number. */
+  #folded: number;
+  #version: number;
   #trimmed: number;
   /** Own commits up to this number are too old to be kept. */
   #expired = 0;
@@ -187,6 +213,7 @@ export class SpaceLayout implements ReplicaChanges {
   readonly #unsorted: Set<PageSlot>;
   /** The keys of the records in `meta`, after all writes that were taken. */
   readonly #metaKeys: Set<string>;
+  readonly #conflictKeys: Set<string>;
   /** True until a damaged or replaced disk has had its first write, which must be atomic. */
   #needsRepair: boolean;
   #checkpointFactor = 1;
@@ -195,9 +222,10 @@ export class SpaceLayout implements ReplicaChanges {
     this.#app = app;
     this.#unsorted = new Set(state.unsorted);
     this.#metaKeys = new Set(state.metaKeys);
+    this.#conflictKeys = new Set(state.conflicts?.map(({ id }) => conflictKey(space, id)));
     this.#needsRepair = state.garbage.length > 0;
     this.#space = space;
-    this.#postponed = new PostponedCheckpoint(pagesKey(space));
+    this.#postponed = new PostponedCheckpoint(space);
     this.#bounds = bounds;
     this.#pages = state.pages;
     this.#added = new Set(state.added);
@@ -214,8 +242,11 @@ export class SpaceLayout implements ReplicaChanges {
     this.#trimmed = state.trimmed ?? 0;
     this.#csn = state.head.csn;
     this.#reached = state.reached;
-    this.#entries.reached(state.reached);
-    for (const { page = 0 } of state.pages.slots()) {
+    this.#folded = state.folded ?? state.reached;
+    this.#folds = state.folds ?? new Folds();
+    this.#version = state.folded === undefined ? UNFOLDED_LAYOUT_VERSION : LAYOUT_VERSION;
+    this.#entries.reached(this.#folded);
+    for (const page of [...this.#pageNumbers, ...this.#folds.pages]) {
       this.#nextPage = Math.max(this.#nextPage, page + 1);
     }
     for (const { collection, key } of state.garbage) this.#set(collection, key);
@@ -240,7 +271,7 @@ export class SpaceLayout implements ReplicaChanges {
     const space = this.#space;
     // Any build would take pages without a main record and a directory for damage.
     const blanks = [
-      [headKey(space), writtenHead(emptyHead(this.#head.replica), new Map())],
+      [headKey(space), writtenHead(this.#version, emptyHead(this.#head.replica), new Map())],
       [pagesKey(space), NO_PAGES],
       [unlistedKey(space), true],
     ] as const;
@@ -259,7 +290,8 @@ export class SpaceLayout implements ReplicaChanges {
     this.#touchPages();
     if (this.#arePageEndsDue) this.#putPageEnds();
     if (this.#isHeadDue) {
-      const head = writtenHead(this.#head, this.#issued);
+      const head = withConflicts(
+        writtenHead(this.#version, this.#head, this.#issued), this.#conflictKeys.size);
       this.#set('meta', headKey(this.#space), () => sealed(JSON.stringify(head)));
     }
     const ops: PersistOp[] = [];
@@ -288,7 +320,9 @@ export class SpaceLayout implements ReplicaChanges {
    * because the search for a page takes a good part of the time of a mutation.
    */
   #touchPages(): void {
-    for (const { csn, effects, id } of this.#entries.added) {
+    for (const entry of this.#entries.added) {
+      const { csn, effects, id } = entry;
+      this.#folds.add(entry);
       for (const { table, key } of effects) this.#pages.touch(table, key, csn);
       this.#pages.touch(LEDGER_TABLE, id.replica, csn);
     }
@@ -317,6 +351,11 @@ export class SpaceLayout implements ReplicaChanges {
       this.#issued.set(tabNumber, seq);
     }
     this.#noteHead();
+  }
+
+  /** The number of the last update that a tab of this browser has made under this id. */
+  issuedBy(replica: ReplicaId): number {
+    return this.#issued.get(tabNumberOf(this.#head.replica, replica) ?? -1) ?? 0;
   }
 
   updateRemoved(id: UpdateId): void {
@@ -352,6 +391,8 @@ export class SpaceLayout implements ReplicaChanges {
     for (const slot of this.#write(pagesOf(snapshot), old)) this.#pages.append(slot);
     this.#csn = snapshot.csn;
     this.#reached = snapshot.csn;
+    this.#folded = snapshot.csn;
+    this.#dropFolds(Infinity);
     this.#trimmed = snapshot.csn;
     this.#putDirectory();
   }
@@ -359,10 +400,14 @@ export class SpaceLayout implements ReplicaChanges {
   conflictPut(record: ConflictRecord): void {
     const key = conflictKey(this.#space, record.id);
     this.#set('meta', key, () => sealed(conflictText(record)));
+    this.#conflictKeys.add(key);
+    this.headChanged(this.#head);
   }
 
   conflictRemoved(id: UpdateId): void {
-    this.#set('meta', conflictKey(this.#space, id));
+    const key = conflictKey(this.#space, id);
+    this.#set('meta', key);
+    if (this.#conflictKeys.delete(key)) this.headChanged(this.#head);
   }
 
   undoPut(record: UndoRecord): void {
@@ -422,11 +467,10 @@ export class SpaceLayout implements ReplicaChanges {
    * deleted there as usual.
    */
   startOver(held: Content): void {
-    for (const { page } of this.#pages.slots()) {
-      if (page !== undefined) this.#set('pages', pageKey(this.#space, page));
-    }
+    for (const page of this.#pageNumbers) this.#set('pages', pageKey(this.#space, page));
     this.#pages.clear();
     this.#unsorted.clear();
+    this.#conflictKeys.clear();
     this.#needsRepair = true;
     this.#arePageEndsDue = this.#pageEnds.length > 0;
     this.headChanged(held.head);
@@ -437,11 +481,21 @@ export class SpaceLayout implements ReplicaChanges {
     this.recoverableCommitsReplaced([], held.insides.state.recoverableCommits ?? []);
   }
 
-  /** True if the pages lack so many commits, or orders, that the next start would be slow. */
+  /** True if pages or folds lack so many commits, or orders, that the next start would be slow. */
   get needsCheckpoint(): boolean {
+    return this.#needsPages || this.#needsFold;
+  }
+
+  get #needsFold(): boolean {
+    const { foldEntriesMin, foldCharsMin } = this.#bounds;
+    return this.#checkpointFactor > 1 &&
+      (this.#csn - this.#folded >= foldEntriesMin || this.#entries.charsOver >= foldCharsMin);
+  }
+
+  get #needsPages(): boolean {
     const factor = this.#checkpointFactor;
     return this.#csn - this.#reached >= factor * this.#bounds.checkpointEntriesMin ||
-      this.#entries.charsOver >= factor * this.#bounds.checkpointCharsMin ||
+      this.#entries.charsOver + this.#folds.chars >= factor * this.#bounds.checkpointCharsMin ||
       this.#unsorted.size > 0 || this.#postponed.isWaiting;
   }
 
@@ -449,17 +503,27 @@ export class SpaceLayout implements ReplicaChanges {
   #countPages(): void {
     let pages = 0;
     for (const { length } of this.#pages.slotsByTable.values()) pages += length - 1;
-    this.#checkpointFactor = Math.floor(pages / PAGES_PER_CHECKPOINT) || 1;
+    this.#checkpointFactor = Math.floor(pages / this.#bounds.pagesPerCheckpoint) || 1;
   }
 
   /**
    * Returns one atomic write, which rewrites the pages that have been out of date longest, about
-   * `budgetChars` in total. Returns nothing while only few commits are missing in the pages, or
-   * while changes wait for `take`. Call it in quiet times, until it returns nothing.
+   * `budgetChars` in total. If the pages can wait, it folds as much instead. Returns nothing while
+   * only few commits are missing, or while changes wait for `take`. Call it in quiet times, until
+   * it returns nothing.
    */
   maybeCheckpoint(source: CheckpointSource, budgetChars: number): PersistOp[] {
     if (this.hasChanges || !this.needsCheckpoint) return [];
     invariant(source.head.csn === this.#csn, explain('no commit is missing'));
+    if (this.#needsPages) this.#rewritePages(source, budgetChars);
+    else this.#fold(source, budgetChars);
+    this.#raiseReached();
+    this.#dropEntries();
+    this.#putDirectory();
+    return this.take();
+  }
+
+  #rewritePages(source: CheckpointSource, budgetChars: number): void {
     let chars = 0;
     while (chars < budgetChars && !this.#postponed.isWaiting) {
       const [slot = this.#pages.oldestDirty()] = this.#unsorted;
@@ -468,10 +532,20 @@ export class SpaceLayout implements ReplicaChanges {
       // A whole table has to be sorted, right after a start, so each task takes only one page.
       if (this.#unsorted.size > 0) break;
     }
-    this.#raiseReached();
-    this.#dropEntries();
-    this.#putDirectory();
-    return this.take();
+  }
+
+  #fold(source: CheckpointSource, budgetChars: number): void {
+    const ledger = new Map(source.ledger().map(ledgerRow));
+    const page = this.#nextPage++;
+    const { record, lastCsn } = this.#folds.fold(page, budgetChars, (table, key) => {
+      if (table === LEDGER_TABLE) return ledger.get(key);
+      const row = source.base.row(table, key);
+      return row && (source.given?.(row) ?? row);
+    });
+    this.#set('pages', pageKey(this.#space, page), () => record);
+    this.#folded = lastCsn;
+    this.#version = LAYOUT_VERSION;
+    this.headChanged(this.#head);
   }
 
   /** The checkpoint with these operations has failed. Returns those that must still be written. */
@@ -551,24 +625,37 @@ export class SpaceLayout implements ReplicaChanges {
 
   #raiseReached(): void {
     this.#reached = Math.max(this.#reached, this.#pages.reached(this.#csn));
-    this.#entries.reached(this.#reached);
+    this.#folded = Math.max(this.#folded, this.#reached);
+    this.#entries.reached(this.#folded);
+    this.#dropFolds(this.#reached);
+  }
+
+  #dropFolds(throughCsn: number): void {
+    for (const page of this.#folds.drop(throughCsn)) this.#set('pages', pageKey(this.#space, page));
   }
 
   /**
-   * Deletes entries that all pages contain and that are gone from the list of recent commits. Also
-   * deletes the own commits that have become too old.
+   * Deletes entries that pages and folds contain and that are gone from the list of recent commits.
+   * Also deletes the own commits that have become too old.
    */
   #dropEntries(): void {
     const keys = [
-      ...this.#entries.drop(Math.min(this.#trimmed, this.#reached)),
+      ...this.#entries.drop(Math.min(this.#trimmed, this.#folded)),
       ...this.#older.drop(this.#expired),
     ];
     for (const key of keys) this.#set('entries', key);
   }
 
+  get #pageNumbers(): number[] {
+    return [...this.#pages.slots()].flatMap(({ page }) => page ?? []);
+  }
+
   #putDirectory(): void {
-    const pages = [...this.#pages.slots()].flatMap(({ page }) => page ?? []);
-    const text = JSON.stringify({ reached: this.#reached, pages });
+    const text = JSON.stringify({
+      reached: this.#reached,
+      pages: this.#pageNumbers,
+      ...(this.#version === LAYOUT_VERSION && { folded: this.#folded, folds: this.#folds.pages }),
+    } satisfies Directory);
     this.#set('meta', pagesKey(this.#space), () => sealed(text));
     this.#countPages();
   }
@@ -603,12 +690,20 @@ export const emptyHead = (replica: ReplicaId): Omit<SpaceHead, 'lost'> =>
   ({ history: '', csn: 0, at: 0, lamport: 0, replica });
 
 /** The directory of a space without pages. */
-export const NO_PAGES = { reached: 0, pages: [] };
+export const NO_PAGES: Directory = { reached: 0, pages: [] };
 
-function writtenHead(head: SpaceHead, issuedBy: ReadonlyMap<number, number>): WrittenHead {
+function writtenHead(
+  layout: number, head: SpaceHead, issuedBy: ReadonlyMap<number, number>,
+): WrittenHead {
   const others = [...issuedBy].filter(([tabNumber]) => tabNumber > 0);
-  const written = { layout: LAYOUT_VERSION, head, issued: issuedBy.get(0) ?? 0 };
+  const written = { layout, head, issued: issuedBy.get(0) ?? 0 };
   return others.length === 0 ? written : { ...written, issuedBySeat: Object.fromEntries(others) };
+}
+
+function withConflicts(written: WrittenHead, conflicts: number): WrittenHead {
+  if (conflicts === 0) return written;
+  const isUnfolded = written.layout === UNFOLDED_LAYOUT_VERSION;
+  return { ...written, layout: isUnfolded ? COUNTING_LAYOUT_VERSION : written.layout, conflicts };
 }
 
 const opOf = (

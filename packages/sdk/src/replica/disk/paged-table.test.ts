@@ -1,10 +1,13 @@
 /** A large table is read from sorted pages. An app must not be able to tell it from a small one. */
 import { deepStrictEqual } from 'node:assert';
+import { queryObjects } from 'node:v8';
 import * as fc from 'fast-check';
 import { describe, expect, test, vi } from 'vitest';
 import { runs } from '../../../../../test/chance.js';
-import { ALL, defineApp, each, keyText, table, Tables, words, type ReadTx } from '../../model/index.js';
+import { ALL, defineApp, each, keyText, table, Tables, words, type Range, type ReadTx } from '../../model/index.js';
 import { indexesOf } from '../../model/rows/tables.js';
+import { restAfter, summandsOf, totalOf } from '../../model/rows/summands.js';
+import { toUtf8 } from '../../protocol/data/encodings.js';
 import { cutPages, type PageRow, type Row, type SnapshotPage } from '../../protocol/index.js';
 import { PAGE_BOUNDS } from '../../protocol/wire/page.js';
 import { rowLines } from '../../protocol/wire/record-codec.js';
@@ -13,11 +16,13 @@ import { shelfApp } from '../testing/shelf-app.js';
 import { PagedTable, type IndexBuilds } from './paged-table.js';
 import { ordersOf } from './sorted-page.js';
 import { TextPage } from './text-page.js';
-import { asBytes } from './lines.js';
 import { afterPrefix } from '../../model/values/key.js';
 
 const pagesOf = (rows: readonly PageRow[], rowsPerPageMax: number): SnapshotPage[] =>
   [...cutPages('item', rows.toSorted(([a], [b]) => (a < b ? -1 : 1)), { ...PAGE_BOUNDS, rowsPerPageMax })];
+
+const countIn = (tables: Tables, range: Range): number =>
+  totalOf(summandsOf(tables.scan('item', 'byA', range, false)), [range]).rows;
 
 describe('a paged table', () => {
   const app = defineApp({
@@ -35,12 +40,20 @@ describe('a paged table', () => {
     const builds: IndexBuilds = [];
     // In a mixed table, some pages are still text, and some lack the orders of the newer indexes.
     const pages = pagesOf(pairs, perPage).map(({ rows }, at) => new TextPage(
-      rows[0]?.[0] ?? '', isMixed && at % 2 === 0 ? rowLines(rows) : asBytes(rowLines(rows)), at === 0 ? over : undefined,
+      rows[0]?.[0] ?? '', isMixed && at % 2 === 0 ? rowLines(rows) : toUtf8(rowLines(rows)), at === 0 ? over : undefined,
       { orders: ordersOf(rows, isMixed && at % 3 === 2 ? indexes.slice(0, 1) : indexes) }));
     paged.set('item', PagedTable.of(indexes, pages, builds));
     ordinary.apply([...pairs, ...over].map(([key, row]) => ({ table: 'item', key, row })));
     return { paged, ordinary, builds };
   }
+
+  test('does not keep the pages that it was made of, whose text would take memory twice', () => {
+    const pairs = ['a', 'b', 'c'].map((id): PageRow => [keyText(id), { id, a: id, b: id, tags: [] }]);
+    const before = queryObjects(TextPage, { format: 'count' });
+    const { paged } = bothOf(pairs, 1);
+    expect(queryObjects(TextPage, { format: 'count' })).toBeLessThanOrEqual(before);
+    expect(paged.size('item')).toBe(3);
+  });
 
   const value = fc.constantFrom('', 'a', 'ab', 'b a', '\n', '"],[', 'é😀', '\uffff', '\u0000', null, true, -1, 2.5, 7n, new Date(5));
   const field = fc.oneof({ weight: 9, arbitrary: value }, fc.constantFrom(NaN, [1]));
@@ -50,7 +63,7 @@ describe('a paged table', () => {
   const step = fc.record({
     index: fc.constantFrom('', 'byA', 'byBoth', 'byTag', 'tagLast', 'byWord'),
     from: fc.option(key, { nil: '' }), to: fc.option(key, { nil: undefined }), reverse: fc.boolean(),
-    lookup: key, hidden: fc.array(key),
+    lookup: key, skipped: fc.nat(12),
     innerScans: fc.constantFrom(0, 0, 0, 20, 150), slices: fc.nat(4), copy: fc.nat(3), writes: fc.array(write, { maxLength: 3 }),
   });
 
@@ -60,12 +73,15 @@ describe('a paged table', () => {
     await fc.assert(fc.property(pairs, fc.integer({ min: 1, max: 6 }), fc.array(write), steps, (list, perPage, over, all) => {
       const first = bothOf(list, perPage, new Map(over), true);
       const copies = [first, first];
-      for (const { index, from, to, lookup, hidden, reverse, innerScans, slices, copy, writes } of all) {
+      for (const { index, from, to, lookup, skipped, reverse, innerScans, slices, copy, writes } of all) {
         const { paged, ordinary } = copies[copy] ??= { ...first, paged: first.paged.clone(), ordinary: first.ordinary.clone() };
         const ofValue = { from: lookup, to: afterPrefix(lookup) };
         for (const range of [ofValue, { from, to }, { ...ofValue, from: `${lookup}\0${from}` }]) {
-          const visible = [...ordinary.scan('item', index, range, reverse)].filter((hit) => !hidden.includes(hit.key));
-          expect(paged.scan('item', index, range, reverse).count((one) => hidden.includes(one))).toBe(visible.length);
+          const hits = [...ordinary.scan('item', index, range, reverse)];
+          const summands = summandsOf(paged.scan('item', index, range, false));
+          expect(totalOf(summands, [range]).rows).toBe(hits.length);
+          const rest = restAfter(summands, { ...range, reverse }, [range], skipped);
+          deepStrictEqual(rest ? [...ordinary.scan('item', index, rest.range, reverse)] : [], hits.slice(skipped));
         }
         deepStrictEqual([...paged.scan('item', index, ofValue, reverse)], [...ordinary.scan('item', index, ofValue, reverse)]);
         const scan = paged.scan('item', index, { from, to }, reverse);
@@ -103,7 +119,7 @@ describe('a paged table', () => {
   ])('%s', (_, range, count, parsedMax) => {
     const { paged } = bothOf(many, 400);
     const parse = vi.spyOn(JSON, 'parse');
-    expect(paged.scan('item', 'byA', range, false).count()).toBe(count);
+    expect(countIn(paged, range)).toBe(count);
     expect(parse.mock.calls.filter(([text]) => text.includes('xxx')).length).toBeLessThanOrEqual(parsedMax);
     parse.mockRestore();
   });
@@ -143,7 +159,7 @@ describe('a paged table', () => {
       deepStrictEqual(found, join(ordinary));
       deepStrictEqual([head, ...outer], [...ordinary.scan('item', 'byA', ALL, false)]);
       paged.apply(many.map(([one]) => ({ table: 'item', key: one, row: null })));
-      expect(paged.scan('item', 'byA', ALL, false).count()).toBe(0);
+      expect(countIn(paged, ALL)).toBe(0);
       deepStrictEqual(join(clone), found);
     });
 

@@ -4,13 +4,16 @@
  * writes may overtake it, as long as the disk keeps the old pages and all entries that they lack.
  */
 import type { PersistOp } from '../primitives/outputs.js';
+import { olderPrefix, pagesKey } from './store-keys.js';
 
 export class PostponedCheckpoint {
   readonly #directoryKey: string;
+  readonly #olderPrefix: string;
   #ops: PersistOp[] = [];
 
-  constructor(directoryKey: string) {
-    this.#directoryKey = directoryKey;
+  constructor(space: string) {
+    this.#directoryKey = pagesKey(space);
+    this.#olderPrefix = olderPrefix(space);
   }
 
   get isWaiting(): boolean {
@@ -21,8 +24,10 @@ export class PostponedCheckpoint {
   postpone(ops: readonly PersistOp[]): PersistOp[] {
     const others: PersistOp[] = [];
     for (const op of ops) {
-      const dropsEntries = op.collection === 'entries' && op.kind === 'delete';
-      const mustWait = dropsEntries || op.collection === 'pages' || this.#isDirectory(op);
+      // The older own commits are copied from entries that stay for now, and would need more room.
+      const trimsEntries = op.collection === 'entries'
+        && (op.kind === 'delete' || op.key.startsWith(this.#olderPrefix));
+      const mustWait = trimsEntries || op.collection === 'pages' || this.#isDirectory(op);
       (mustWait ? this.#ops : others).push(op);
     }
     return others;

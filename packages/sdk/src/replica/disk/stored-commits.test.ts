@@ -15,11 +15,11 @@ const COUNT = 5_000;
 const replica = 'me' as ReplicaId;
 const commits = Array.from({ length: COUNT }, (_, n) => committed(n + 1, foreign(['me', n + 1, n + 1], ['put', { id: 'a' }])));
 
-function recordsUnder(prefix: string) {
+function recordsUnder(prefix: string, reached = COUNT) {
   const packs = new EntryPacks(prefix);
   for (const commit of commits) packs.add(commit);
   const head = { layout: 3, head: { ...emptyHead(replica), history: 'h', csn: COUNT }, issued: 0 };
-  const meta = [[headKey('room'), sealed(JSON.stringify(head))], [pagesKey('room'), sealed(`{"reached":${COUNT},"pages":[]}`)]] as const;
+  const meta = [[headKey('room'), sealed(JSON.stringify(head))], [pagesKey('room'), sealed(`{"reached":${reached},"pages":[]}`)]] as const;
   return { meta, entries: packs.take(), updates: [], pages: [] };
 }
 
@@ -30,6 +30,14 @@ describe('a start with thousands of stored commits', () => {
     const { stored } = readSpace('room', records, { replica });
     expect(parse.mock.calls.length).toBeLessThan(COUNT / 20);
     expect(stored?.older?.all.map(({ csn }) => csn)).toEqual(commits.map(({ csn }) => csn));
+  });
+
+  test('decodes those that the pages contain only when they are needed', () => {
+    const records = recordsUnder('room');
+    using parse = vi.spyOn(JSON, 'parse');
+    const { stored } = readSpace('room', records, { replica });
+    expect(parse.mock.calls.length).toBeLessThan(5);
+    expect(stored?.folded?.all.map(({ csn }) => csn)).toEqual(commits.map(({ csn }) => csn));
   });
 
   test('decodes only a slice of those at a time, so that the page does not freeze', () => {
@@ -59,7 +67,7 @@ describe('a start with thousands of stored commits', () => {
   });
 
   test('decodes the recent ones in slices, and each only once', async () => {
-    const [store, records] = [new MemoryStore(), recordsUnder('room')];
+    const [store, records] = [new MemoryStore(), recordsUnder('room', 0)];
     const ops = (['meta', 'entries'] as const).flatMap((collection) =>
       records[collection].map(([key, value]) => ({ kind: 'put', collection, key, value }) as const));
     await promised<void>((done) => store.write(ops, done));

@@ -1,12 +1,13 @@
 /**
- * Reads the commits in a store without freezing the page. A large space has thousands beside its
- * pages, which are needed for the rows, so they are decoded in slices before it opens. A typist
- * also keeps tens of thousands for a recovery. A start only verifies their checksums, and they are
- * decoded in the background or when somebody needs them.
+ * Reads the commits in a store without freezing the page. Those that are needed for the rows are
+ * decoded in slices before the space opens. Others are in the pages or folds already, and a
+ * typist keeps tens of thousands for a recovery. A start only verifies the checksums of these, and
+ * they are decoded in the background or when somebody needs them.
  */
 import { decodeEntry, type CommitEntry } from '../../protocol/index.js';
+import { lineStarts } from './lines.js';
 import { undamaged } from './pages.js';
-import { olderPrefix, unsealed, type Records } from './store-keys.js';
+import { numberOfKey, olderPrefix, unsealed, type Records } from './store-keys.js';
 
 /** Decoding this much takes about 10 ms on a laptop. Tests use a smaller value. */
 export const COMMIT_BOUNDS = { charsPerSlice: 128 * 1024 };
@@ -16,34 +17,45 @@ const CHECKSUM_COST = 1 / 16;
 
 export interface ReadPack {
   readonly text: string;
-  /** Of a record with older own commits, this has only the last one. */
-  readonly entries: readonly CommitEntry[];
+  readonly lastCsn: number;
+  /** Undefined if pages or folds contain the commits, or if they are older own ones. */
+  readonly entries?: readonly CommitEntry[];
 }
 
 const packs = new WeakMap<Records[number], ReadPack>();
 
 /** Returns undefined if the record is damaged. A second call costs nothing. */
-export function readPack(space: string, record: Records[number]): ReadPack | undefined {
-  if (packs.has(record)) return packs.get(record);
+export function readPack(
+  space: string, record: Records[number], foldedCsn: number,
+): ReadPack | undefined {
+  const pack = packs.get(record) ?? packIn(space, record, foldedCsn);
+  if (pack !== undefined) packs.set(record, pack);
+  return pack;
+}
+
+function packIn(space: string, record: Records[number], foldedCsn: number): ReadPack | undefined {
   const text = unsealed(record[1], record.check?.isIntact);
   if (text === undefined) return undefined;
-  const entries = entriesIn(isOlder(space, record) ? text.slice(text.lastIndexOf('\n') + 1) : text);
-  if (entries !== undefined) packs.set(record, { text, entries });
-  return packs.get(record);
+  if (record[0].startsWith(olderPrefix(space))) {
+    const [last] = entriesIn(text.slice(text.lastIndexOf('\n') + 1)) ?? [];
+    return last && { text, lastCsn: last.csn };
+  }
+  const lastCsn = numberOfKey(record[0]) + lineStarts(text).length - 1;
+  if (lastCsn <= foldedCsn) return { text, lastCsn };
+  const entries = entriesIn(text);
+  return entries && { text, lastCsn: entries.at(-1)?.csn ?? 0, entries };
 }
 
 /** Reads a slice of the records in advance, and returns the position at which the next begins. */
-export function readAhead(space: string, records: Records, from: number): number {
+export function readAhead(
+  space: string, records: Records, from: number, foldedCsn: number,
+): number {
   let left = COMMIT_BOUNDS.charsPerSlice;
   for (let record; left > 0 && (record = records[from]); from++) {
-    readPack(space, record);
-    left -= record[1].length * (isOlder(space, record) ? CHECKSUM_COST : 1);
+    left -= record[1].length * (readPack(space, record, foldedCsn)?.entries ? 1 : CHECKSUM_COST);
   }
   return from;
 }
-
-const isOlder = (space: string, [key]: Records[number]): boolean =>
-  key.startsWith(olderPrefix(space));
 
 const entriesIn = (text: string): CommitEntry[] | undefined =>
   undamaged(() => text.split('\n').map((line) => decodeEntry(line)));

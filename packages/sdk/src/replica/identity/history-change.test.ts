@@ -31,6 +31,28 @@ test('a pending update names the lost commits that it saw before the rows were d
   expect(kept).toEqual([{ replica: 'other', seq: 1, user: null }]);
 });
 
+test('a pending update names a lost commit of its own device only if that gets no conflict', () => {
+  const one = new OneSpace(app);
+  const { replica } = one.space.insides.state.ids;
+  const head = { csn: 1, at: 1, lamport: 1, pages: [] };
+  // The store has lost the first update, which a file has brought to the server.
+  one.space.receiveBase({ ...head, history: 'h', ledger: [{ replica, seq: 1, user: null }] });
+  one.mutate('put', { id: 'a' });
+  one.write();
+  one.space.receiveBase({ ...head, history: 'restored', ledger: [] });
+  const lostOf = ({ space }: typeof one) => space.insides.state.layers.log.entries.map(({ update }) => update.context.lost);
+  expect(lostOf(one)).toEqual([{ [replica]: 1 }]);
+
+  const listing = new OneSpace(app);
+  listing.mutate('put', { id: 'a' });
+  listing.write();
+  listing.commit(...listing.ownUpdates().map((update) => committed(1, update)));
+  listing.mutate('put', { id: 'a' });
+  listing.write();
+  listing.space.receiveBase({ ...head, history: 'restored', ledger: [] });
+  expect(lostOf(listing)).toEqual([undefined]);
+});
+
 test('a commit that is kept for a recovery names the lost commits that it saw', () => {
   const one = afterCommitOfAnn();
   one.mutate('put', { id: 'a' });

@@ -10,7 +10,7 @@ import {
   byReplica, highest, isRecoveringHistory, ledgerLineOf, realHistory, updateKey,
 } from '../../protocol/index.js';
 import type {
-  CommitEntry, EditedRow, LedgerLine, Outcome, OxbowError, ReplicaId, Update, UpdateId,
+  CommitEntry, EditedRow, LedgerLine, Outcome, OxbowError, ReplicaId, SpaceId, Update, UpdateId,
 } from '../../protocol/index.js';
 import { isSameOutcome, mayReturn, remarkKey } from '../../protocol/wire/returning.js';
 import type { ReplicaChanges } from '../disk/changes.js';
@@ -22,7 +22,8 @@ import {
 } from '../outcomes/conflict.js';
 import type { UndoRecord, Undos } from '../outcomes/undo.js';
 import {
-  isLost, lastToReturn, priorAt, timeUsAfter, withinRoom, withoutRows, withPlace, type Committer,
+  isLost, lastToReturn, ownCommits, priorAt, timeUsAfter, withinRoom, withoutRows, withPlace,
+  type Committer,
 } from './own-commits.js';
 import { dated } from './reissue.js';
 import {
@@ -58,6 +59,8 @@ export class HistoryChange {
   readonly #settler: Settler;
   /** The history for which `recovery-unverified` was reported. */
   #unverifiedIn: string | undefined;
+  /** The inserts that the present history lacks, for the spaces that get it after this one. */
+  #lostInserts: readonly EditedRow[] = [];
 
   constructor(state: State, owner: Owner, settler: Settler) {
     this.#state = state;
@@ -92,15 +95,23 @@ export class HistoryChange {
     }
   }
 
-  /** Compares the old history with the `next` one, whose ledger is `lines`. */
-  lostOfOthers(next: string, lines: readonly LedgerLine[]): LostUpTo {
+  /**
+   * Compares the old history with the `next` one, whose ledger is `lines`. The `own` commits are
+   * left out, because they become conflicts. Our other ones can come again from a file unnoticed.
+   */
+  lostUnlisted(next: string, lines: readonly LedgerLine[], own: readonly CommitEntry[]): LostUpTo {
     if (isRecoveringHistory(next)) return () => [];
     const { ledger, kept, ids } = this.#state;
     const after = new Ledger(lines);
     const isGone = ({ replica, seq }: UpdateId): boolean =>
-      seq > after.seqOf(replica) && !ids.wasOurs(replica) && replica !== 'lifter';
-    const lasts = ledger.lines().filter(isGone);
-    const commits = kept.entries().filter(({ id }) => isGone(id));
+      seq > after.seqOf(replica) && replica !== 'lifter';
+    const listed = new Set(own.map(({ id }) => updateKey(id)));
+    const lastUnlisted = ({ replica, seq }: UpdateId): UpdateId => {
+      while (ids.wasOurs(replica) && listed.has(updateKey({ replica, seq }))) seq -= 1;
+      return { replica, seq };
+    };
+    const lasts = ledger.lines().map(lastUnlisted).filter(isGone);
+    const commits = kept.entries().filter(({ id }) => isGone(id) && !ids.wasOurs(id.replica));
     return (upTo) => {
       // The ledger also counts the later commits, so take back those that are still kept.
       const ends = new Map<ReplicaId, number>();
@@ -191,14 +202,13 @@ export class HistoryChange {
    * because somebody else may take the key now. In a recovery, the server reviews them instead.
    */
   nameLostInserts(own: readonly CommitEntry[], { records }: RolledBack): void {
-    const { space, layers: { log } } = this.#state;
+    const { space, history, layers: { log, neighbours } } = this.#state;
     const lost = new Set(records.map(({ id }) => updateKey(id)));
-    const edits = new Map<number, EditedRow>();
-    for (const { id, body } of own.filter((commit) => lost.has(updateKey(commit.id)))) {
-      const { replica, seq } = body?.formerly ?? id;
-      for (const row of body?.context.inserted ?? []) {
-        edits.set(row, { replica, seq, space, row, needsProof: true });
-      }
+    this.#lostInserts = insertsOf(own.filter(({ id }) => lost.has(updateKey(id))), space, true);
+    if (log.size === 0) return;
+    const edits = new Map<number, EditedRow[]>();
+    for (const insert of [...this.#lostInserts, ...neighbours?.insertsAtRisk(history) ?? []]) {
+      edits.set(insert.row, [...edits.get(insert.row) ?? [], insert]);
     }
     if (edits.size === 0) return;
     for (const entry of log.entries.filter(({ isAwaited }) => isAwaited)) {
@@ -207,13 +217,23 @@ export class HistoryChange {
       for (const { row } of update.edits ?? []) named.add(row);
       const more: EditedRow[] = [];
       forEachUsedRow(execution, space, (of, table, key) => {
-        const edit = edits.get(rowHash(of, table, key));
-        if (edit !== undefined && !named.has(edit.row)) more.push(edit);
+        const row = rowHash(of, table, key);
+        if (!named.has(row)) more.push(...edits.get(row) ?? []);
       });
       if (more.length === 0) continue;
       entry.update = { ...update, edits: [...update.edits ?? [], ...more] };
       this.#owner.changes.updateAdded({ update: entry.update });
     }
+  }
+
+  /**
+   * The own inserts that the history `next` may lack. If this space hasn't got that history yet,
+   * that is all of them, and the server tells which ones it has.
+   */
+  insertsAtRisk(next: string): readonly EditedRow[] {
+    const { space, history } = this.#state;
+    if (realHistory(history) === realHistory(next)) return this.#lostInserts;
+    return isRecoveringHistory(next) ? [] : insertsOf(ownCommits(this.#state), space, false);
   }
 
   /**
@@ -315,4 +335,17 @@ export class HistoryChange {
     if (id.seq > ledger.seqOf(id.replica)) return undefined;
     return outcomeIn(base, id)?.outcome ?? shown;
   }
+}
+
+/** The last insert of each row among these own commits of the home `space`. */
+function insertsOf(own: readonly CommitEntry[], space: SpaceId, needsProof: boolean): EditedRow[] {
+  const inserts = new Map<number, EditedRow>();
+  for (const { id, body } of own) {
+    if (body === undefined) continue;
+    const { replica, seq } = body.formerly ?? id;
+    for (const row of body.context.inserted ?? []) {
+      inserts.set(row, { replica, seq, at: body.at, space, row, needsProof });
+    }
+  }
+  return [...inserts.values()];
 }

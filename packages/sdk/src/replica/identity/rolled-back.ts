@@ -39,7 +39,7 @@ export interface ComparedIds {
 }
 
 /**
- * Returns the lost commits of other devices up to a csn of the old history (see `Context.lost`).
+ * Returns the unlisted lost commits up to a csn of the old history (see `Context.lost`).
  * It includes those whose place is no longer known, which can only cause a needless conflict.
  */
 export type LostUpTo = (csn: number) => [ReplicaId, number][];

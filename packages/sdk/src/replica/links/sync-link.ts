@@ -16,6 +16,7 @@ import { LinkExchanges } from '../../protocol/exchange/link-exchanges.js';
 import type { FlowTotals } from '../../protocol/exchange/link-flow.js';
 import type { CommitSender } from '../../protocol/exchange/commit-sender.js';
 import { SLICE_CHARS_MAX } from '../../protocol/exchange/slices.js';
+import { GatheredCommits, merged, type Arrived } from './gathered-commits.js';
 import { LinkSlices, type KeptSlices, type SliceKind } from './link-slices.js';
 import { remedyFor } from './refusal.js';
 import type { Loss } from './session.js';
@@ -87,13 +88,6 @@ export interface Connection {
   /** See `Session`. */
   readonly leaderless?: Map<SpaceId, Stall>;
   maybeMove?(now: number, isAnyServed: boolean): boolean;
-}
-
-/** A message about a space that has arrived. */
-export interface Arrived {
-  readonly message: SpaceMessage;
-  /** The length of its frame. */
-  readonly chars: number;
 }
 
 /**
@@ -173,6 +167,8 @@ const turnOf = ({ isWaiting, wasRefused, replica, servedMs }: OpenSpace): number
 
 const droppedImportsIn = ({ replica }: OpenSpace): number => replica.insides.settler.droppedImports;
 
+const runsIn = ({ replica }: OpenSpace): number => replica.insides.state.layers.log.reruns;
+
 export class SyncLink {
   readonly session: Connection;
   /** When the connection was ready for use, in ms since the replica started. */
@@ -192,6 +188,9 @@ export class SyncLink {
   #nowMs: number;
   readonly #role: Role;
   readonly #together: Together | undefined;
+  readonly #gathered = new GatheredCommits((space) =>
+    (this.#exchanges.isReceiving(space) && !this.#exchanges.isTransferring(space)
+      ? this.#talks.get(space)?.space.replica.summary() : undefined));
   readonly #slices: LinkSlices | undefined;
 
   constructor({
@@ -234,7 +233,7 @@ export class SyncLink {
       if (talk === undefined || isSilent) return undefined;
       // A space whose rows were dropped remembers its last number, but has none of the commits.
       const { isDropped, csn } = talk.space.replica.insides.state;
-      return isDropped ? 0 : csn;
+      return isDropped ? 0 : Math.max(csn, this.#gathered.csnOf(space));
     }, this.#exchanges);
   }
 
@@ -256,7 +255,7 @@ export class SyncLink {
   get deadlineMs(): number {
     let next = Math.min(
       this.#beatAtMs, this.#renewAtMs, this.#exchanges.wakeAtMs ?? Infinity,
-      this.#together?.deadlineMs ?? Infinity,
+      this.#together?.deadlineMs ?? Infinity, this.#gathered.deadlineMs,
     );
     for (const { retryAtMs } of this.#talks.values()) next = Math.min(next, retryAtMs ?? Infinity);
     return next;
@@ -333,9 +332,10 @@ export class SyncLink {
   onMessage(message: SpaceMessage | Ack, chars: number, now: number): void {
     this.#nowMs = now;
     if (message.kind === 'ack') return this.#exchanges.onMessage(message, chars, now);
+    // Commits may wait for later ones, which the peer would not send once its window is full.
+    if (message.kind === 'commits') this.#exchanges.acknowledge(chars, now);
     const ready = this.#together?.add(message, chars, now) ?? [{ message, chars }];
-    if (ready.length > 1) return this.#takeTogether(ready);
-    for (const one of ready) this.#take(one);
+    this.#takeAll(this.#gathered.add(ready, now));
   }
 
   /**
@@ -358,17 +358,47 @@ export class SyncLink {
   }
 
   /** An own commit notes its rows in the other spaces, whichever of its parts is taken first. */
-  #takeTogether(ready: readonly Arrived[]): void {
-    const announced = ready.map(({ message }) => {
+  #takeAll(ready: readonly Arrived[]): void {
+    const announced = ready.length < 2 ? [] : ready.map(({ message }) => {
       const arriving = this.#talks.get(message.space)?.space.replica.insides.state.kept.arriving;
       if (message.kind === 'commits') for (const one of message.entries) arriving?.set(one.csn, one);
       return arriving;
     });
     try {
-      for (const one of ready) this.#take(one);
+      let left = [...ready];
+      for (let one = left.shift(); one !== undefined; one = left.shift()) {
+        const runs = this.#takeCountingRuns(one);
+        this.#gathered.noteRebase(one.message.space, runs);
+        if (runs > 0) left = merged(left);
+      }
     } finally {
       for (const arriving of announced) arriving?.clear();
     }
+  }
+
+  /**
+   * Returns by how many the runs that its commits have caused exceed those commits, or 0 if that is
+   * few. Gathering would save nothing while each commit makes only one update run again.
+   */
+  #takeCountingRuns(one: Arrived): number {
+    const { message } = one;
+    const open = this.#role.isAuthority ? this.#talks.get(message.space)?.space : undefined;
+    if (open === undefined || message.kind !== 'commits') {
+      this.#take(one);
+      return 0;
+    }
+    const before = this.#runsAround(open);
+    this.#take(one);
+    const runs = this.#runsAround(open) - before - message.entries.length;
+    return runs >= open.gatherRunsMin ? runs : 0;
+  }
+
+  /** Counts the runs of pending updates so far, in all spaces that its commits can affect. */
+  #runsAround(space: OpenSpace): number {
+    if (this.#together === undefined) return runsIn(space);
+    let runs = 0;
+    for (const talk of this.#talks.values()) runs += runsIn(talk.space);
+    return runs;
   }
 
   #take({ message, chars }: Arrived): void {
@@ -381,7 +411,7 @@ export class SyncLink {
     }
     if (message.kind === 'opened' && !this.#exchanges.isLate(message)) this.#onOpened(message);
     const csn = this.#talks.get(message.space)?.space.replica.csn;
-    this.#exchanges.onMessage(message, chars, now);
+    this.#exchanges.onMessage(message, message.kind === 'commits' ? 0 : chars, now);
     const talk = this.#talks.get(message.space);
     if (talk === undefined) return;
     this.#opening.delete(message.space);
@@ -414,7 +444,8 @@ export class SyncLink {
       this.session.cut('nothing of what was sent is acknowledged', now, { isSilent: true });
       return;
     }
-    for (const one of this.#together?.overdue(now) ?? []) this.#take(one);
+    this.#takeAll(this.#gathered.add(this.#together?.overdue(now) ?? [], now));
+    if (now >= this.#gathered.deadlineMs) this.#takeAll(this.#gathered.release());
     for (const talk of this.#talks.values()) this.#maybeRetry(talk, now);
     if (now >= this.#renewAtMs) return this.#renew(now);
     if (now < this.#beatAtMs) return;

@@ -8,7 +8,7 @@ import type {
   Done, Execution, NamedSpaces, Reader, Standing, Tables,
 } from '../../model/index.js';
 import type {
-  CommitEntry, Delays, Effect, Outcome, Row, Sending, SpaceId, Update, UpdateId,
+  CommitEntry, Delays, EditedRow, Effect, Outcome, Row, Sending, SpaceId, Update, UpdateId,
 } from '../../protocol/index.js';
 import type { LogEntry, TentativeLog } from './log.js';
 import { missedRowsOf, noteStandIn } from './missed-rows.js';
@@ -114,6 +114,8 @@ export interface Neighbours {
    * dropped from the log. Returns a function to call after the remaining updates have run again.
    */
   replaced(csn: number, isNewHistory: boolean): (change: ChangeLog) => void;
+  /** The own inserts of the other open spaces that a server with this history may have lost. */
+  insertsAtRisk(history: string): readonly EditedRow[];
   /** Set if updates of other spaces decide that this one is rejected. */
   refusalOf(entry: LogEntry): Outcome | undefined;
   /** Holds back updates that may not go to the server yet. `mustWait`: another reason for that. */

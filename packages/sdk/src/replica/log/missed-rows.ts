@@ -42,7 +42,7 @@ function isMade(edit: EditedRow, layers: Rows, { rank }: LogEntry): boolean {
   // Only the server knows what has happened in a space that is closed here.
   if (home === undefined) return true;
   const insert = home.log.withFirstId(edit)
-    .find((one) => !one.repeats && (!isHere || one.rank < rank));
+    .find((one) => one.update.at === edit.at && !one.repeats && (!isHere || one.rank < rank));
   const isMadeByInsert = insert === undefined
     ? (!isHere || home.hasRun(edit)) && wasMade(edit, home.base) : hasMade(insert, edit);
   return isMadeByInsert || hasStandIn(edit, layers, rank)

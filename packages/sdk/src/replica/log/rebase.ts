@@ -55,6 +55,7 @@ export class Rebase implements Batch {
       const written = held && overlay.written(table, key)?.writtenBy(held);
       const laid = withRow(effect, steadyRow(effect.row, written, old));
       base.write(laid, old);
+      overlay.noteCommitted(table, key);
       touch.base = laid.row ?? undefined;
       before.push(old);
       steady.push(laid);

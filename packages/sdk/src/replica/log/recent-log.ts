@@ -23,10 +23,22 @@ export interface RecentEntry {
   readonly before?: readonly (Row | undefined)[] | undefined;
 }
 
+/** Stored commits that may be decoded only when they are first needed. */
+interface Commits {
+  readonly all: readonly CommitEntry[];
+}
+
+export interface StoredLog {
+  readonly older?: Commits;
+  /** The recent commits before `entries`. */
+  readonly folded?: Commits | undefined;
+  readonly entries?: readonly CommitEntry[];
+}
+
 export class RecentLog {
-  /** In the order of the commits, without gaps. The last one is the newest commit of the space. */
-  #kept: RecentEntry[] = [];
-  #older: { readonly all: readonly CommitEntry[] };
+  #decoded: RecentEntry[];
+  #folded: Commits | undefined;
+  #older: Commits;
   /** See `SpaceHead.unreturning`. */
   unreturning: readonly [after: number, through: number] | undefined;
   /** See `SpaceHead.baseUs`. */
@@ -34,13 +46,24 @@ export class RecentLog {
   /** The commits that are about to be added together with those of other spaces, by their csn. */
   readonly arriving = new Map<number, CommitEntry>();
 
-  /** `older` may decode its commits only when they are first needed. */
-  constructor(older: { readonly all: readonly CommitEntry[] } = { all: [] }) {
+  constructor({ older = { all: [] }, folded, entries = [] }: StoredLog = {}) {
     this.#older = older;
+    this.#folded = folded;
+    this.#decoded = entries.map((entry) => ({ entry }));
+  }
+
+  /** In the order of the commits, without gaps. The last one is the newest commit of the space. */
+  get #kept(): RecentEntry[] {
+    if (this.#folded === undefined) return this.#decoded;
+    this.#decoded = [...this.#folded.all.map((entry) => ({ entry })), ...this.#decoded];
+    this.#folded = undefined;
+    return this.#decoded;
   }
 
   /** The own commits before the recent ones, in order and without effects. */
   get older(): readonly CommitEntry[] {
+    // If a folded commit turns out to be unreadable, the older ones are dropped.
+    void this.#kept;
     return this.#older.all;
   }
 
@@ -106,7 +129,7 @@ export class RecentLog {
 
   /** Without `csn`, drops all entries. */
   dropBefore(csn = Infinity): void {
-    this.#kept = this.#kept.filter(({ entry }) => entry.csn >= csn);
+    this.#decoded = this.#kept.filter(({ entry }) => entry.csn >= csn);
     this.older = [];
   }
 

@@ -3,7 +3,7 @@
  * display.
  */
 import { expect, test } from 'vitest';
-import { z } from 'zod';
+import * as z from 'zod';
 import { defineApp, formEffect, mutation, table, unchecked } from '../../model/index.js';
 import type { Form } from '../../model/index.js';
 import type { BaseSnapshot, Effect, ReceivedBase } from '../../protocol/index.js';

@@ -13,17 +13,13 @@ import { findInverse } from '../../model/run/inverse.js';
 import { unwatched } from '../../model/run/watched-globals.js';
 import { errorMessage, OxbowError } from '../../protocol/index.js';
 import { withCure } from '../../protocol/data/with-cure.js';
+import { TOO_LARGE } from '../../protocol/data/too-large.js';
 import { explain } from '../../protocol/data/explain.js';
 import type { Outcome, Update, Value } from '../../protocol/index.js';
 import { fitsEntry } from './entry-size.js';
 import type { RowMigrations } from './row-migrations.js';
 import type { LogEntry } from './log.js';
 
-/**
- * The outcome of an update that is too large to be sent. The server refuses such updates with the
- * same code.
- */
-const TOO_LARGE: Outcome = Object.freeze({ kind: 'rejected', code: 'limit-exceeded' });
 /**
  * An update that was made on a failed row may carry its old values, and only the server can tell.
  * If the device showed them meanwhile, later updates would copy them without being marked.
@@ -146,13 +142,13 @@ export class Runner<A extends AppDefinition = AppDefinition> {
   }
 
   /** Never throws: an error of `fn` is in the result. */
-  observe<R>(reader: Reader, fn: (tx: ReadTx<A>) => R): Observed<R> {
+  observe<R>(reader: Reader, fn: (tx: ReadTx<A>) => R, isShared = false): Observed<R> {
     const was = isRunning;
     isRunning = true;
     try {
       // reason: the app's transactions have a getter for each table that A names
       // (model/rows/tx.ts).
-      return observe(this.app, reader, fn as unknown as (tx: TxCore) => R);
+      return observe(this.app, reader, fn as unknown as (tx: TxCore) => R, isShared);
     } finally {
       isRunning = was;
     }

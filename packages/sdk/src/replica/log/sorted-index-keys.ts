@@ -25,6 +25,8 @@ const emptyRun = <T>(): Run<T> => ({ indexKeys: [], items: [] });
  */
 const SHORT_MIN = 512;
 const SHORT_PER_ROOT = 8;
+/** A live list reads after every write. So few items are quicker to insert than to merge. */
+const INSERTED_MAX = 4;
 
 interface WithIndexKey {
   readonly indexKey: KeyText;
@@ -46,15 +48,24 @@ export class SortedIndexKeys<T extends WithIndexKey> {
   }
 
   #settle(): void {
-    if (this.#added.length > 0) {
-      merge(this.#short, sortedRun(this.#added));
+    const added = this.#added;
+    if (added.length > 0) {
       this.#added = [];
+      if (added.length > INSERTED_MAX) merge(this.#short, sortedRun(added));
+      else for (const item of added) insert(this.#short, item);
     }
     const shortMax = Math.max(SHORT_MIN, SHORT_PER_ROOT * Math.sqrt(this.#long.indexKeys.length));
     if (this.#short.indexKeys.length <= shortMax) return;
     merge(this.#long, this.#short);
     this.#short = emptyRun();
   }
+}
+
+function insert<T extends WithIndexKey>({ indexKeys, items }: Run<T>, item: T): void {
+  const at = firstAtOrAfter(indexKeys, item.indexKey);
+  const replaced = indexKeys[at] === item.indexKey ? 1 : 0;
+  indexKeys.splice(at, replaced, item.indexKey);
+  items.splice(at, replaced, item);
 }
 
 function sortedRun<T extends WithIndexKey>(added: T[]): Run<T> {
@@ -138,7 +149,8 @@ function moveUp<T>({ indexKeys, items }: Run<T>, from: number, to: number, end: 
 
 /** Reads the short and the long list as one sorted list, within a range and in either direction. */
 export class IndexKeyCursor<T> {
-  readonly #runs: readonly [short: Run<T>, long: Run<T>];
+  readonly #shortRun: Run<T>;
+  readonly #longRun: Run<T>;
   readonly #step: 1 | -1;
   #short: number;
   #long: number;
@@ -152,7 +164,8 @@ export class IndexKeyCursor<T> {
     long: Run<T>,
     { range, reverse }: { readonly range: Range; readonly reverse: boolean },
   ) {
-    this.#runs = [short, long];
+    this.#shortRun = short;
+    this.#longRun = long;
     this.#step = reverse ? -1 : 1;
     const [shortFrom, shortTo] = stretch(short.indexKeys, range);
     const [longFrom, longTo] = stretch(long.indexKeys, range);
@@ -164,7 +177,8 @@ export class IndexKeyCursor<T> {
 
   /** Returns false at the end. Otherwise `indexKey` and `item` are those of the next item. */
   advance(): boolean {
-    const [short, long] = this.#runs;
+    const short = this.#shortRun;
+    const long = this.#longRun;
     const a = this.#short === this.#shortEnd ? undefined : short.indexKeys[this.#short];
     const b = this.#long === this.#longEnd ? undefined : long.indexKeys[this.#long];
     if (a === undefined && b === undefined) return false;

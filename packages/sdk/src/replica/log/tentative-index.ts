@@ -101,10 +101,7 @@ export class TentativeIndex {
     if (this.#isTop && shape?.list?.newIndex) {
       const changed = this.#newest ? this.#changes.map(({ of }) => of) : this.#rows.values();
       const newest = (this.#newest ??= TableData.load([shape], []));
-      for (const { key, row } of changed) {
-        if (row) newest.put(key, row, newest.row(key));
-        else newest.delete(key, newest.row(key));
-      }
+      for (const { key, row } of changed) newest.set(key, row);
       // This index has no outdated index keys, so the changes so far are no reason to drop it.
       this.#changes = [];
       this.#changesCount = 0;

@@ -4,7 +4,7 @@
  * is asked here, and reports the result by calling a method of `ReplicaMachine`. So the simulation
  * can run the same code with a simulated disk and network, and repeat every run exactly.
  */
-import type { OxbowError, SpaceId } from '../../protocol/index.js';
+import type { OxbowError, SpaceId, UpdateId } from '../../protocol/index.js';
 
 /** The number of a connection (a link). It is never used twice in one run of a replica. */
 export type LinkId = number;
@@ -84,6 +84,10 @@ export interface ReplicaOutputs {
    * lost.
    */
   unsettled(space: SpaceId, hasUnsettled: boolean): void;
+  /** Note the same for conflicts, which may hold the only copy of the user's work. */
+  conflicted(space: SpaceId, hasConflicts: boolean): void;
+  /** These own updates are on disk, one for each tab. Note that outside the database, too. */
+  saved(space: SpaceId, newest: readonly UpdateId[]): void;
   /**
    * Tell the developer of a problem that was dealt with, and that no call of the app has caused.
    */

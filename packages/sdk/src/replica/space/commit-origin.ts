@@ -9,6 +9,7 @@ import type {
 } from '../../protocol/index.js';
 import { withheld } from '../../protocol/data/withheld.js';
 import type { LogEntry } from '../log/log.js';
+import { missedRowsOf } from '../log/missed-rows.js';
 import { isEntryOf } from '../log/recent-log.js';
 import { takenOver } from './reception.js';
 import type { SpaceState } from './state.js';
@@ -71,7 +72,11 @@ export function outcomeWithDetail<A extends AppDefinition>(
 ): Outcome {
   if (!body || outcome.kind !== 'rejected' || outcome.detail !== undefined) return outcome;
   if (runner.app.definitions.get(body.name)?.spaces) return outcome;
-  const again = runner.run(own, layers.base).outcome;
+  // Its last run didn't know the commits that have arrived together with this one.
+  const { update, user, parsed, repeats } = own;
+  const missed = missedRowsOf(layers, own);
+  const call = { update, user, parsed, missed, refusal: repeats?.outcome };
+  const again = runner.run(call, layers.base).outcome;
   return again.kind === 'rejected' && again.code === outcome.code ? again : outcome;
 }
 

@@ -26,7 +26,8 @@ export function withEditedRows(
     if (hasHash(inserted, row)) return;
     for (const { firstId, home = of, update: insert } of insertersOf(written, row)) {
       const { replica, seq } = firstId;
-      edits.push({ replica, seq, space: home, row, needsProof: !hasHash(insert.inserts, row) });
+      const needsProof = !hasHash(insert.inserts, row);
+      edits.push({ replica, seq, at: insert.at, space: home, row, needsProof });
     }
   };
   forEachUsedRow(run, space, meet);

@@ -4,6 +4,7 @@
  * runs when the app asks for the result, or at the end of the turn if it has listeners. So many
  * changes in one turn cost one run.
  */
+/// <reference lib="esnext.disposable" preserve="true" />
 import { NO_READS, sameResult } from '../../model/index.js';
 import type { Observed, ReadSet } from '../../model/index.js';
 import { OxbowError } from '../../protocol/index.js';
@@ -34,7 +35,7 @@ export type View = 'tentative' | 'committed';
 export interface LiveQuery<R> {
   /**
    * Returns the current result, which is the same object for as long as its contents are equal.
-   * Don't modify it, because it is shared (and frozen in `dev` mode).
+   * Don't modify it, because it is shared and frozen.
    *
    * Errors: `live-closed`, `query-in-query`, and whatever the query throws.
    */
@@ -50,6 +51,8 @@ export interface LiveQuery<R> {
   subscribe(fn: () => void, options?: { readonly isPrompt?: boolean }): () => void;
   /** Stops the query. After that, `get` throws `live-closed`. */
   close(): void;
+  /** Calls `close` at the end of a block that has declared this with `using`. */
+  [Symbol.dispose](): void;
 }
 
 /** The result of the latest run, as `get` returns or throws it. */
@@ -241,6 +244,10 @@ class Live<R> implements LiveQuery<R>, Watched {
   close(): void {
     this.#closed = true;
     this.#forget();
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
   }
 
   notify(report: Report): void {

@@ -15,7 +15,7 @@ import type { SpaceDamage, SpaceReading } from '../disk/layout-reading.js';
 import { pageEndOf, withPageEnds, type PageEnd } from '../disk/page-ends.js';
 import type { Identity } from '../identity/identity.js';
 import type { Neighbours } from '../log/layers.js';
-import type { Change, PersistOp, WriteAhead } from '../primitives/outputs.js';
+import type { Change, PersistOp, ReplicaOutputs, WriteAhead } from '../primitives/outputs.js';
 import type { Stall } from '../primitives/stall.js';
 import { KnownRight } from './known-right.js';
 import { SpaceReplica } from './space.js';
@@ -36,6 +36,7 @@ interface Records extends ReplicaChanges {
   takeAhead(): WriteAhead[];
   take(): readonly PersistOp[];
   lastBeyond(keptChars: number): number;
+  issuedBy(replica: ReplicaId): number;
   maybeCheckpoint(source: CheckpointSource, budgetChars: number): readonly PersistOp[];
   postpone(ops: readonly PersistOp[]): readonly PersistOp[];
   startOver(content: Content): void;
@@ -61,7 +62,8 @@ export interface OpenSpaceConfig<A extends AppDefinition> {
   readonly neighbours?: Neighbours | undefined;
   readonly identity: Identity;
   readonly reading: SpaceReading;
-  readonly owner: Pick<SpaceOwner, 'endTurnSoon' | 'report'>;
+  readonly owner: Pick<SpaceOwner, 'endTurnSoon' | 'report'>
+    & { readonly out: Pick<ReplicaOutputs, 'saved' | 'conflicted'> };
   readonly now: number;
 }
 
@@ -112,6 +114,8 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
   stores = 0;
   /** How many chars of recent commits stay at least. The extension for peers raises it. */
   keptChars: number = limits.keptChars;
+  /** The simulation lowers it, because its logs are short. */
+  gatherRunsMin: number = limits.gatherRunsMin;
   /** An extension needs the commits after this one, however large they are. */
   neededCsn = Infinity;
   #layout: Records;
@@ -122,15 +126,18 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
   #newest = new Map<ReplicaId, UpdateId>();
   /** True if the user has acknowledged a conflict, and that was not handed to the disk yet. */
   #isAcknowledged = false;
+  /** How many own updates have left the log, and for how many of them the disk knows that. */
+  readonly #outcomes = { known: 0, saved: 0 };
   /** Records of extensions that were not handed to the disk yet. */
   #added: Change[] = [];
-  /** The next three fields hold what the owner was told last. */
+  /** The next four fields hold what the owner was told last. */
+  #hasConflicts: boolean | undefined;
   #hasUnsettled: boolean | undefined;
   #hasUnsynced: boolean | undefined;
   #hasUnsaved = false;
   /**
    * True if the store was replaced, or belonged to another tab. A list outside the store names the
-   * spaces with own updates that are not committed. It may be out of date now.
+   * spaces with conflicts, or own updates that are not committed. It may be out of date now.
    */
   #isStoreNew = false;
   /**
@@ -167,7 +174,8 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
     // That an own update is missing is noticed only when they are put in order. So `reading` does
     // not tell it.
     const isKnown = this.replica.lost !== 'damaged' || reading.stored?.head.lost !== undefined;
-    this.damage = damageOf(space, reading.damage ?? (isKnown ? undefined : UPDATES_MISSING));
+    const damage = reading.damage ?? (isKnown ? undefined : UPDATES_MISSING);
+    this.damage = damage && damageError(space, damage);
     if (!isKnown) this.#layout.headChanged(this.replica.head);
     if (this.replica.lost !== undefined) this.#reissue = 'when-known';
     this.#shown = this.replica.summary();
@@ -223,6 +231,14 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
     this.#layout.pageEndsChanged(ends);
   }
 
+  /**
+   * The last number that the disk knows to be used under this id. After damage, neither the log nor
+   * the committed rows may show it.
+   */
+  issuedBy(replica: ReplicaId): number {
+    return this.#layout.issuedBy(replica);
+  }
+
   get hasChanges(): boolean {
     return this.#layout.hasChanges || this.#added.length > 0
       || (this.right.isOutdated && this.#layout !== UNKEPT);
@@ -259,6 +275,11 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
   get hasOwnChanges(): boolean {
     return this.#newest.size > 0 || this.#isAcknowledged
       || this.#added.some(({ saved }) => saved !== undefined);
+  }
+
+  /** True while the outcome of an own update is not on disk. */
+  get hasUnsavedOutcomes(): boolean {
+    return this.#outcomes.saved < this.#outcomes.known;
   }
 
   /** True if own updates need new ids. */
@@ -311,18 +332,22 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
     const newest = [...this.#newest.values()];
     this.#newest.clear();
     this.#isAcknowledged = false;
+    const outcomes = this.#outcomes.known;
     const added = this.#added;
     this.#added = [];
     return {
       ahead: maySlice ? this.#layout.takeAhead() : [],
       ops: this.right.addTo(this.#layout.take()).concat(...added.map(({ ops }) => ops)),
       saved: () => {
+        this.#outcomes.saved = outcomes;
+        if (this.#isStoreNew && (newest.length > 0 || this.#hasConflicts === true)) {
+          this.#isStoreNew = false;
+          this.#hasUnsettled = undefined;
+          this.#hasConflicts = undefined;
+        }
         if (newest.length > 0) {
-          if (this.#isStoreNew) {
-            this.#isStoreNew = false;
-            this.#hasUnsettled = undefined;
-          }
           this.replica.stages.saved(newest);
+          this.#owner.out.saved(this.space, newest);
         }
         for (const change of added) change.saved?.();
       },
@@ -394,6 +419,13 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
     this.#hasUnsynced = hasUnsynced;
     this.#hasUnsaved = hasUnsaved;
     return isNews;
+  }
+
+  /** Tells the owner if the space has got its first conflict or lost its last one. */
+  noteConflicts(): void {
+    const hasConflicts = this.replica.conflicts().length > 0;
+    if (hasConflicts !== this.#hasConflicts) this.#owner.out.conflicted(this.space, hasConflicts);
+    this.#hasConflicts = hasConflicts;
   }
 
   /** True if the space has got something since the last call that others may lack. */
@@ -477,7 +509,10 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
         this.#noteNewest(stored);
         this.#layout.updateAdded(stored);
       },
-      updateRemoved: (id) => this.#layout.updateRemoved(id),
+      updateRemoved: (id) => {
+        if (this.#layout !== UNKEPT && this.#isOwn(id)) this.#outcomes.known++;
+        this.#layout.updateRemoved(id);
+      },
       entriesCommitted: (entries) => this.#layout.entriesCommitted(entries),
       entriesTrimmed: (throughCsn, older) => this.#layout.entriesTrimmed(throughCsn, older),
       baseReplaced: (snapshot) => this.#layout.baseReplaced(snapshot),
@@ -495,11 +530,18 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
     };
   }
 
+  /** Undefined while this object is being created. Only own updates can get new ids then. */
+  get #created(): SpaceReplica<A> | undefined {
+    return this.replica;
+  }
+
+  #isOwn({ replica }: UpdateId): boolean {
+    return this.#created === undefined || isTabOf(this.#created.profile, replica);
+  }
+
   #noteNewest({ update: { id } }: StoredUpdate): void {
-    // reason: while this object is being created there is no replica yet. Only own updates can get
-    // new ids then.
-    const own = this.replica as SpaceReplica<A> | undefined;
-    if (own !== undefined && !isTabOf(own.profile, id.replica)) return;
+    if (!this.#isOwn(id)) return;
+    const own = this.#created;
     // An earlier update is written again when it is marked as overtaken.
     const noted = this.#newest.get(id.replica);
     if (noted !== undefined && noted.seq > id.seq && own?.insides.state.held(noted)) return;
@@ -515,7 +557,7 @@ const UNKEPT: Records = {
   take: () => [], takeAhead: () => [], maybeCheckpoint: () => [], postpone: () => [],
   startOver: nothing, pageEndsChanged: nothing,
   updateAdded: nothing, updateRemoved: nothing,
-  entriesCommitted: nothing, entriesTrimmed: nothing, lastBeyond: () => 0,
+  entriesCommitted: nothing, entriesTrimmed: nothing, lastBeyond: () => 0, issuedBy: () => 0,
   baseReplaced: nothing, headChanged: nothing,
   conflictPut: nothing, conflictRemoved: nothing,
   undoPut: nothing, undoRemoved: nothing, recoverableCommitsReplaced: nothing,
@@ -524,10 +566,14 @@ const UNKEPT: Records = {
 
 const UPDATES_MISSING: SpaceDamage = { keys: [], base: false, identity: true };
 
-function damageOf(space: SpaceId, damage: SpaceDamage | undefined): OxbowError | undefined {
-  if (damage === undefined) return undefined;
+export function damageError(space: SpaceId, damage: SpaceDamage): OxbowError {
   const base = damage.base ? ' The committed data is fetched again.' : '';
   const own = damage.identity ? ' Updates of yours that were not sent may be lost.' : '';
-  const problem = `${damage.keys.length} records of space '${space}' cannot be read.${base}${own}`;
+  const conflicts = damage.conflicts ? ' Conflicts that you had not dismissed are gone.' : '';
+  const { length } = damage.keys;
+  const records = length > 0
+    ? `${length} records of space '${space}' cannot be read.`
+    : `Records of space '${space}' are missing.`;
+  const problem = records + base + own + conflicts;
   return new OxbowError('store-damaged', `${problem} The rest was kept.`);
 }

@@ -12,7 +12,7 @@ import type { ReplacedRow } from '../../protocol/data/update.js';
 import { updateKey } from '../../protocol/index.js';
 import type { Effect, ReplicaId, Row, SpaceId, Update } from '../../protocol/index.js';
 import {
-  fieldsOfBoth, hashOfField, lastSeenCsn, nameOfUpdate, quickHash,
+  fieldOf, fieldsOfBoth, hashOfField, hashOfRemoval, lastSeenCsn, nameOfUpdate, quickHash,
 } from '../../protocol/wire/replaced-rows.js';
 import type { Layers } from '../log/layers.js';
 import type { LogEntry } from '../log/log.js';
@@ -56,6 +56,7 @@ function replacedBy(update: Update, put: Effect, place: Place): ReplacedRow | un
   let { csn } = place;
   const seen: number[] = [];
   const writers: ReplicaId[] = [];
+  const above: Update[] = [];
   const written = overlay.written(put.table, put.key);
   let summary: ReplacedRow | undefined;
   let below = written?.below(Infinity);
@@ -63,8 +64,12 @@ function replacedBy(update: Update, put: Effect, place: Place): ReplacedRow | un
     const { own, isPart, firstId, update: earlier } = below.entry;
     if (!own && !isPart && !writers.includes(firstId.replica)) {
       writers.push(firstId.replica);
-      seen.push(nameOfUpdate(firstId, earlier.at));
+      // A later update whose author lacked this one may be a put, and may then have hidden it.
+      const { replica, seq } = earlier.id;
+      const isShown = above.every(({ context }) => (context.vector[replica] ?? 0) >= seq);
+      if (isShown) seen.push(nameOfUpdate(firstId, earlier.at));
     }
+    above.push(earlier);
     // An earlier blind put has summed up what lies beneath it, which keeps a long chain linear.
     summary = earlier.context.replaced?.find(([named]) => named === name);
     // Otherwise the retries of a chain of rejected puts could keep each other from ever applying.
@@ -80,7 +85,11 @@ function replacedBy(update: Update, put: Effect, place: Place): ReplacedRow | un
   if (written?.entry === undefined || !mayMeetOtherValues(update, written)) {
     return named.length > 0 ? [name, hash, csn, named] : [name, hash, csn];
   }
-  const shown = hashesOf(row, put.row ?? row);
+  const next = put.row ?? row;
+  const shown = hashesOf(row, next);
+  for (const field of Object.keys(row)) {
+    if (fieldOf(next, field) === undefined) shown.push(hashOfRemoval(field));
+  }
   // If a pending update is rejected, the server still has values that its author saw before.
   const rowBelow = (rank: number): Row | undefined => overlay.rowBelow(put.table, put.key, rank);
   const last = below?.entry === written.entry ? [] : hashesOf(rowBelow(written.entry.rank), row);

@@ -6,7 +6,6 @@
  * put before or between the tentative ones (settlement.ts, log/rebase.ts). Changes that must be on
  * disk are reported to the owner (disk/changes.ts).
  */
-import { freezeResult } from '../../model/values/freeze.js';
 import { sameValue, TRANSACT } from '../../model/index.js';
 import type { AppDefinition, Observed, Reader, ReadTx, Tables } from '../../model/index.js';
 import { hashOfRow } from '../../model/rows/failed-rows.js';
@@ -96,8 +95,9 @@ export interface ViewOptions {
 /** The options of `space.query`. */
 export interface QueryOptions extends ViewOptions {
   /**
-   * Set this if you keep the result and hand it to several callers. In `dev` mode it is then
-   * frozen, like the results of `live`.
+   * Set this if you keep the result and hand it to several callers. It is then frozen, like the
+   * results of `live`.
+   * @hidden
    */
   readonly isShared?: boolean | undefined;
 }
@@ -743,8 +743,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
   ): Observed<R> {
     const { runner, builds } = this.#state;
     const building = builds.length;
-    const run = runner.observe(this.rows(view), fn);
-    if (isShared && run.ok) freezeResult(run.result);
+    const run = runner.observe(this.rows(view), fn, isShared);
     // The end of the turn sets the timer for an index that has become worth building.
     if (builds.length > building) this.#owner.endTurnSoon();
     return run;

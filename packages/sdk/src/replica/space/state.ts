@@ -171,13 +171,18 @@ export class SpaceState<A extends AppDefinition> implements Holding {
     this.clock.saw(this.committedLamport);
     this.nextSeq = issuedAt(this.ids.tabNumber, stored) + 1;
     this.pageEnds = stored?.pageEnds ?? [];
-    this.kept = new RecentLog(stored?.older);
+    this.kept = new RecentLog(stored);
     this.#recoverableCommits = stored?.recoverableCommits ?? { all: [] };
-    for (const commits of [stored?.older, stored?.recoverableCommits]) {
+    for (const commits of [stored?.folded, stored?.older, stored?.recoverableCommits]) {
       if (commits === undefined) continue;
-      commits.onDamage = () => report(new OxbowError(
-        'store-damaged', `Some old commits of space '${space}' cannot be read. The rest was kept.`));
-      if (commits.readSlice()) this.builds.push(() => commits.readSlice());
+      const isFolded = commits === stored?.folded;
+      commits.onDamage = () => {
+        // An own commit that is missing after the older ones would count as applied.
+        if (isFolded) this.kept.older = [];
+        report(new OxbowError(
+          'store-damaged', `Some old commits of space '${space}' cannot be read. The rest was kept.`));
+      };
+      if (isFolded || commits.readSlice()) this.builds.push(() => commits.readSlice());
     }
     this.ledger = new Ledger(stored?.ledger ?? []);
     this.conflicts = new Conflicts(stored?.conflicts ?? []);
@@ -193,7 +198,6 @@ export class SpaceState<A extends AppDefinition> implements Holding {
     };
     this.kept.unreturning = head?.unreturning;
     this.kept.baseUs = head?.baseUs;
-    for (const entry of stored?.entries ?? []) this.kept.add({ entry });
     this.refusals = this.refusalsSince(stored?.ledger ?? [], () => this.kept.entries());
   }
 

@@ -51,6 +51,14 @@ export class Recorder implements ReplicaOutputs {
     this.isTurnAsked = true;
   }
 
+  saved(): void {
+    // Only a host keeps notes outside of the store.
+  }
+
+  conflicted(): void {
+    // See `saved`.
+  }
+
   unsettled(space: SpaceId, isSo: boolean): void {
     if (isSo) this.unsettledIn.add(space);
     else this.unsettledIn.delete(space);

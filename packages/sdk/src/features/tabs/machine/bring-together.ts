@@ -53,6 +53,9 @@ export function fromDisk<A extends AppDefinition>(
       && ours.csn > theirs.csn;
     if (!isAhead) memory.receiveBase(baseOf(disk));
   } else if (theirs.csn > ours.csn) catchUp(memory, disk);
+  // A restore can leave a space without commits, and then nothing has told this tab the history.
+  // Its updates need it to notice the next restore (test/servers/recovery/emptied-space.test.ts).
+  else if (ours.history === '' && theirs.history !== '') memory.receiveBase(baseOf(disk));
   give(disk, memory);
 }
 

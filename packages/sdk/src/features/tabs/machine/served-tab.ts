@@ -93,7 +93,11 @@ export class ServedTab<A extends AppDefinition> {
     const open = spaces.get(space);
     if (open === undefined || this.peer === undefined || !this.wanted.has(space)) return;
     if (isBeingRenamed(open.replica)) return;
-    open.notePageEnd(tabId(open.replica.profile, this.tabNumber));
+    const theirs = tabId(open.replica.profile, this.tabNumber);
+    // The tab would use numbers again, and its updates would pass for those that are committed.
+    const lacksNumbers = open.issuedBy(theirs) > open.replica.insides.state.knownSeq(theirs);
+    if (open.replica.lost !== undefined && lacksNumbers) return;
+    open.notePageEnd(theirs);
     const { history, csn } = open.replica.head;
     this.#say({ kind: 'kept', space, head: { history, csn }, ...issuedAnew(open.replica) });
     const told: Told = { stages: -1, conflicts: undefined, unlisted: 0 };

@@ -54,14 +54,14 @@ export function holdsRenamed<A extends AppDefinition>({ insides: { state } }: Sp
 
 /**
  * Gives this tab its number. By now the tab knows every update that was ever made under that
- * number, so it continues with the next sequence number.
+ * number, so it continues with the next sequence number. `issued`: see `OpenSpace.issuedBy`.
  */
 export function takeTabNumber<A extends AppDefinition>(
-  { insides }: Space<A>, tabNumber: number,
+  { insides }: Space<A>, tabNumber: number, issued = 0,
 ): void {
   const { state } = insides;
   state.ids.tabNumber = tabNumber;
-  state.nextSeq = Math.max(state.nextSeq, state.knownSeq(state.ids.replica) + 1);
+  state.nextSeq = Math.max(state.nextSeq, issued + 1, state.knownSeq(state.ids.replica) + 1);
 }
 
 /**
