@@ -17,9 +17,5 @@ export function whileOpen<A extends AppDefinition, T>(space: Space<A>, read: () 
   return space.withdrawal.hasBegun ? empty : unlessClosed(read, () => empty);
 }
 
-/** Returns the functions that unsubscribe. */
-export function onChangeOf<A extends AppDefinition>(
-  space: Space<A>, fn: () => void,
-): readonly (() => void)[] {
-  return whileOpen(space, () => [space.subscribe(fn), space.withdrawal.subscribe(fn)], []);
-}
+export const areIdentical = (one: readonly unknown[], other: readonly unknown[]): boolean =>
+  one.length === other.length && one.every((item, at) => item === other[at]);

@@ -17,7 +17,7 @@ const itemOf = (note: Note, space: string): string => `oxbow/${note}-refusals/${
 export function notedAs(note: Note, space: string): string {
   const item = itemOf(note, space);
   try {
-    return inMemory.get(item) ?? localStorage.getItem(item) ?? '';
+    return inMemory.get(item) ?? window.localStorage.getItem(item) ?? '';
   } catch {
     return '';
   }
@@ -27,7 +27,7 @@ export function noteAs(note: Note, space: string, keys: readonly string[]): void
   const item = itemOf(note, space);
   const text = keys.join('\n');
   try {
-    localStorage.setItem(item, text);
+    window.localStorage.setItem(item, text);
     inMemory.delete(item);
   } catch {
     inMemory.set(item, text);
