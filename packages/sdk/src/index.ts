@@ -1,6 +1,7 @@
 /** What apps use in browsers and Node. Node's own drivers are in node.ts. */
 export {
-  defineApp, each, mutation, reject, Rejection, REMOVE, table, unchecked, withServerRules, words,
+  caseless, defineApp, each, mutation, reject, Rejection, REMOVE, table, unchecked, withServerRules,
+  words,
 } from './model/index.js';
 export type { SpacesOptions, SpacesPage, SyncOptions } from './api/features.js';
 export type { SpaceRight } from './replica/space/known-right.js';
@@ -12,7 +13,7 @@ export type {
 // With `declaration: true`, TypeScript must be able to name the type of everything that an app
 // exports, and it can only use the entries of packages on which the app itself depends.
 export type { StandardSchemaV1 } from '@standard-schema/spec';
-export type { DefineMutation } from './model/define/mutation.js';
+export type { DefineMutation, UnguardedMutation } from './model/define/mutation.js';
 export type { MutationOf, WordSearch } from './model/define/inference.js';
 export type { ArgsIn, ArgsOut, CheckTxOf, TxOf } from './model/define/inference.js';
 export type { Constraints, ConstraintsOf } from './model/define/inference.js';
@@ -32,7 +33,7 @@ export type { PastOptions, ReadOptions, Waiting } from './host/closing.js';
 export type { Imported, ImportOptions, Transacted, TransactOptions } from './api/features.js';
 export type { Mutate, PendingUpdate, Space, WriteListener } from './api/space.js';
 export type { Across, LiveNames } from './api/across.js';
-export type { AcrossTx, Each, KeyOf, TableName, Words } from './model/index.js';
+export type { AcrossTx, Caseless, Each, KeyOf, TableName, Words } from './model/index.js';
 export type { Presence, PresenceEntry } from './api/presence.js';
 export type { PresenceIn, PresenceOf } from './model/index.js';
 export type { Receipt } from './api/receipt.js';

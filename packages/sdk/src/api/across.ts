@@ -271,6 +271,11 @@ export class Across<A extends AppDefinition> {
     this.#spaces?.close();
   }
 
+  /** Calls `close` at the end of a block that has declared this with `using`. */
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
   #observe<R>(fn: (tx: AcrossTx<A>) => R, view: View | undefined, isShared: boolean): Observed<R> {
     const { runner } = this.#parts;
     const run = (!this.#error && this.#spaces?.observe(fn, view)) ||

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { z } from 'zod';
+import * as z from 'zod';
 import { memory, openReplica, type OxbowError } from '../index.js';
 import { defineApp, mutation, reject, table } from '../model/index.js';
 import { MODES } from '../model/testing/run-once.js';

@@ -30,7 +30,7 @@ export interface StorageHealth {
   readonly quotaBytes?: number;
   /**
    * Set if the store used to have data but was found empty, or was deleted while it was open. It
-   * lists the spaces whose unsynced updates or files were lost. This is also reported as
+   * lists the spaces whose unsynced updates, files or conflicts were lost. This is also reported as
    * `store-evicted`.
    */
   readonly evicted?: { readonly unsynced: readonly string[] };

@@ -1,10 +1,16 @@
 /**
- * Lets a feature refuse the use of a space that hasn't loaded. A page may show such a space, but a
- * job would take it for an empty one and count as done (features/backend/loaded-spaces.ts).
+ * Lets a feature keep a space that is unloaded or behind from its code. A page may show such rows,
+ * but a job would act on them and count as done (features/backend/loaded-spaces.ts).
  */
 export interface LoadGuard {
   /** May throw. `missing` names a space in use that hasn't loaded, if there is one. */
   check?: (missing: () => string | undefined) => void;
+  /** `open` waits for the result before it returns this space. */
+  catchUp?: (space: Readable, signal: AbortSignal | undefined) => Promise<void>;
+}
+
+interface Readable {
+  read(fn: () => void, options: { readonly signal?: AbortSignal | undefined }): Promise<void>;
 }
 
 export const loadGuard: LoadGuard = {};

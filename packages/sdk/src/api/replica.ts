@@ -164,9 +164,10 @@ export class Replica<A extends AppDefinition> {
    *
    * If this device doesn't have the space yet, the call waits for the first download while
    * `health.loading` is true. Without a server it still resolves, with `health.loaded` false.
+   * In the handler of a job or feed, it waits until the space is up to date, as `space.read` does.
    *
    * Errors: `bad-space`, `too-many-spaces`, `store-newer`, `replica-closed`, or the signal's
-   * reason. In the handler of a job or feed, also `space-not-loaded`.
+   * reason. In such a handler, also `space-not-loaded` and the errors of `space.read`.
    */
   async open(name: string, options?: OpenSpaceOptions): Promise<Space<A>> {
     this.#closing.check();
@@ -183,6 +184,7 @@ export class Replica<A extends AppDefinition> {
     try {
       if (space.health.loading) await this.#whileLoading(space.health, options);
       loadGuard.check?.(() => (space.health.loaded ? undefined : name));
+      if (loadGuard.catchUp) await loadGuard.catchUp(space, options?.signal);
     } catch (error) {
       space.close();
       throw error;
@@ -530,6 +532,11 @@ export class Replica<A extends AppDefinition> {
     const closed = loss.then(() => undefined);
     this.#closed ??= closed;
     return closed;
+  }
+
+  /** Calls `close` at the end of a block that has declared this with `await using`. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
   }
 
   async #close(isDiscarding: boolean): Promise<OxbowError | undefined> {

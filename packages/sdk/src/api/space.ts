@@ -46,6 +46,7 @@ export interface PendingUpdate extends Omit<HeldUpdate, 'receipt'> {
 /**
  * A function that is called for each new update that the app makes. If `undo` made the update,
  * `undoes` is the ID of the update that it undoes.
+ * @hidden
  */
 export type WriteListener<A extends AppDefinition> =
   (space: Space<A>, receipt: Receipt, undoes: UpdateId | undefined) => void;
@@ -126,6 +127,8 @@ export class Space<A extends AppDefinition> {
   #presence: Presence<A> | undefined;
   #pending: Wrapped<HeldUpdate, PendingUpdate> | undefined;
   #conflicts: Wrapped<ConflictRecord, ConflictOf<A>> | undefined;
+  /** Saves copying all conflicts again whenever one of them comes or goes. */
+  readonly #shownConflicts = new WeakMap<ConflictRecord, ConflictOf<A>>();
 
   constructor(parts: SpaceParts<A>) {
     this.#parts = parts;
@@ -274,7 +277,7 @@ export class Space<A extends AppDefinition> {
   }
 
   /**
-   * Returns all updates that are not committed yet, ordered by Lamport timestamp. Unlike
+   * Returns all updates that are not committed yet, in the order in which they apply. Unlike
    * `health.pending`, this includes other people's updates that came from peers, so check `own` to
    * find the user's. You get the same array until something changes.
    */
@@ -290,13 +293,14 @@ export class Space<A extends AppDefinition> {
 
   /**
    * This replica's updates that didn't turn out as the user asked, oldest first. Conflicts are
-   * stored, and stay in the list until you accept, dismiss or retry them. You get the same array
-   * until something changes.
+   * stored, and stay in the list until you dismiss or retry them. You get the same array until
+   * something changes.
    */
   get conflicts(): readonly ConflictOf<A>[] {
     const of = this.#parts.replica.conflicts();
     if (this.#conflicts?.of !== of) {
-      this.#conflicts = { of, list: of.map((record) => this.#conflictOf(record)) };
+      const list = of.map((record) => this.#shownConflicts.get(record) ?? this.#conflictOf(record));
+      this.#conflicts = { of, list };
       this.#parts.unread.giveAll(this.id, of);
     }
     return this.#conflicts.list;
@@ -372,6 +376,11 @@ export class Space<A extends AppDefinition> {
     if (this.#parts.close()) for (const end of this.#ends) end();
   }
 
+  /** Calls `close` at the end of a block that has declared this with `using`. */
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
   #readable(): SpaceReplica<A> {
     const { replica } = this.#parts;
     loadGuard.check?.(() => (this.health.loaded ? undefined : this.id));
@@ -420,7 +429,9 @@ export class Space<A extends AppDefinition> {
       retry: (id, args) => this.#write((now) => parts.replica.retry(id, args, now)),
     });
     // reason: the record is of a mutation of the app, whose name tells the type of its arguments.
-    return conflict as ConflictOf<A>;
+    const shown = conflict as ConflictOf<A>;
+    this.#shownConflicts.set(record, shown);
+    return shown;
   }
 }
 

@@ -25,7 +25,7 @@ export function draftSignal<A extends AppDefinition, Row, Values>(
 
 export function refusalsSignal<A extends AppDefinition>(
   signals: Signals, getReplica: Get<Replica<A> | undefined>, getSpace: Get<Space<A> | undefined>,
-  options: RefusalOptions,
+  options: RefusalOptions<A>,
 ): Get<Refusals> {
   mustKnowOptions('useRefusals', options, REFUSAL_OPTIONS);
   const replica = signals.derived(getReplica);

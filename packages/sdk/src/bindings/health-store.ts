@@ -20,29 +20,80 @@ export interface Watched<H extends ReplicaHealth> {
 /** How often ages are read again. Apps show them in seconds. */
 const AGE_MS = 1_000;
 
+const stores = new WeakMap<ReplicaHealth, Store<object>>();
+
+/** All hooks share one store, because a list may have one in each row, and each write notifies. */
 export function healthStore<H extends ReplicaHealth>(health: H): Store<HealthState<H>> {
+  const store = stores.get(health) ?? newStore(health);
+  stores.set(health, store);
+  // reason: the store was made for this health object.
+  return store as Store<HealthState<H>>;
+}
+
+function newStore(health: ReplicaHealth): Store<object> {
+  const listeners = new Set<() => void>();
   let state = stateOf(health);
-  const get = (): HealthState<H> => {
+  /** A render may have read a newer state than the other listeners know. */
+  let told = state;
+  let isNotifying = false;
+  let stop: (() => void) | undefined;
+
+  function get(): object {
+    if (isNotifying) return state;
     const now = stateOf(health);
-    if (!sameValue(ageless(state), ageless(now))) state = now;
+    // Without listeners, no timer renews the age.
+    const isOld = ageOf(now) - ageOf(state) > AGE_MS;
+    if (isOld || !sameValue(ageless(state), ageless(now))) state = now;
     return state;
-  };
-  const subscribe = (fn: () => void): (() => void) => {
-    const renew = (): void => {
+  }
+
+  function notify(): void {
+    const failures: unknown[] = [];
+    told = state;
+    isNotifying = true;
+    for (const listener of [...listeners]) {
+      try {
+        if (listeners.has(listener)) listener();
+      } catch (error) {
+        failures.push(error);
+      }
+    }
+    isNotifying = false;
+    if (failures.length > 0) throw failures[0];
+  }
+
+  function start(): () => void {
+    const unsubscribe = health.subscribe(() => {
+      if (get() !== told) notify();
+    });
+    const timer = setInterval(() => {
       const now = stateOf(health);
-      if (sameValue(state, now)) return;
-      state = now;
-      fn();
-    };
-    const stop = health.subscribe(fn);
-    const timer = setInterval(renew, AGE_MS);
+      if (!sameValue(state, now)) state = now;
+      if (state !== told) notify();
+    }, AGE_MS);
     return () => {
-      stop();
+      unsubscribe();
       clearInterval(timer);
     };
-  };
+  }
+
+  function subscribe(fn: () => void): () => void {
+    stop ??= start();
+    const listener = (): void => fn();
+    listeners.add(listener);
+    return () => {
+      listeners.delete(listener);
+      if (listeners.size > 0) return;
+      stop?.();
+      stop = undefined;
+    };
+  }
+
   return { get, subscribe };
 }
+
+const ageOf = (state: object): number =>
+  ('oldestPendingMs' in state ? Number(state.oldestPendingMs ?? 0) : 0);
 
 /**
  * The state with the age of the oldest waiting update set to 0. This age grows all the time, which

@@ -10,7 +10,7 @@ const NO_REFUSALS: Refusals = { list: [], retry: nothing, dismiss: nothing, hide
 export const noRefusals = (): Refusals => NO_REFUSALS;
 
 export function refusalsStore<A extends AppDefinition>(
-  replica: Replica<A> | undefined, space: Space<A> | undefined, options: RefusalOptions,
+  replica: Replica<A> | undefined, space: Space<A> | undefined, options: RefusalOptions<A>,
 ): Store<Refusals> {
   if (replica === undefined || space === undefined) return { get: noRefusals, subscribe: NEVER };
   return watchRefusals(replica, space, options);

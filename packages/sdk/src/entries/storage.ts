@@ -1,7 +1,7 @@
 /** For writing a storage driver: the interface, a base class, and the laws that it must obey. */
 export { COLLECTIONS } from '../drivers/storage/storage.js';
 export type {
-  ChunkStore, Collection, Done, KeyRange, Storage, Store, StoreCondition, StoreOp,
+  ChunkStore, Collection, Done, KeyRange, Salvaged, Storage, Store, StoreCondition, StoreOp,
 } from '../drivers/storage/storage.js';
 export { QueuedStore } from '../drivers/storage/queued-store.js';
 export type { Pair } from '../drivers/storage/queued-store.js';

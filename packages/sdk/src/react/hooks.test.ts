@@ -2,6 +2,7 @@
 import { Activity, Component, createElement, StrictMode, Suspense, type ReactNode } from 'react';
 import { renderToString } from 'react-dom/server';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { SpaceHealth } from '../api/health.js';
 import type { Receipt } from '../api/receipt.js';
 import type { Replica } from '../api/replica.js';
 import { TestServer } from '../host/testing/test-server.js';
@@ -139,6 +140,38 @@ describe('useHealth', () => {
     expect(ageless.seen.length).toBe(renders);
     await page.unmount();
     expect(vi.getTimerCount()).toBe(0);
+  });
+
+  it('does not read the health again for each component after a write', async () => {
+    const { element } = probe(() => useRight(space));
+    async function readsOfWrite(components: number): Promise<number> {
+      const page = newPage();
+      await page.show(Array.from({ length: components }, (_, key) => element({ key })));
+      const reads = vi.spyOn(SpaceHealth.prototype, 'csn', 'get');
+      await settled(() => space.mutate.put(item(`x${components}`)));
+      const count = reads.mock.calls.length;
+      reads.mockRestore();
+      await page.unmount();
+      return count;
+    }
+    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval', 'Date'] });
+    const ofOne = await readsOfWrite(1);
+    expect(ofOne).toBeGreaterThan(0);
+    expect(await readsOfWrite(50)).toBeLessThan(ofOne + 10);
+  });
+
+  it('gives the present age to a component that mounts after the others have gone', async () => {
+    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval', 'Date'] });
+    space.mutate.put(item('x'));
+    const { seen, element } = probe(() => useHealth(space, (health) => health.oldestPendingMs));
+    const page = newPage();
+    await page.show(element({}));
+    await page.show(null);
+    vi.advanceTimersByTime(5_000);
+    seen.length = 0;
+    await page.show(element({}));
+    expect(seen[0]).toBeGreaterThanOrEqual(5_000);
+    await page.unmount();
   });
 
   it('treats a selection that returns a new equal object each time as unchanged', async () => {

@@ -14,7 +14,7 @@ import { mustKnowOptions } from '../protocol/data/known-options.js';
 /**
  * Returns the state of a form for the row with this ID, or undefined without a space. The typing
  * lasts until the component unmounts, or gets another space, form or ID. `initial` has the values
- * to show while there is no row, and is read only when the form opens.
+ * of a new row, and is read only when the form opens.
  *
  * @example
  * ```tsx
@@ -56,15 +56,16 @@ export function useDraft<A extends AppDefinition, Row, Values>(
  * ```
  */
 export function useRefusals<A extends AppDefinition>(
-  replica: Opening<Replica<A>>, space: Opening<Space<A>>, options: RefusalOptions = {},
+  replica: Opening<Replica<A>>, space: Opening<Space<A>>,
+  options: NoInfer<RefusalOptions<A>> = {},
 ): Refusals {
   mustKnowOptions('useRefusals', options, REFUSAL_OPTIONS);
-  const { forms, finalCodes } = options;
+  const { forms, finalCodes, sentences, nameOf } = options;
   const openReplica = useOpened(replica);
   const openSpace = useOpened(space);
   const store = useMemo(
-    () => refusalsStore(openReplica, openSpace, { forms, finalCodes }),
-    [openReplica, openSpace, forms, finalCodes],
+    () => refusalsStore(openReplica, openSpace, { forms, finalCodes, sentences, nameOf }),
+    [openReplica, openSpace, forms, finalCodes, sentences, nameOf],
   );
   // The server's page and the first render in the browser must be equal.
   return useSyncExternalStore(store.subscribe, store.get, noRefusals);

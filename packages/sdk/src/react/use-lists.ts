@@ -24,7 +24,7 @@ export function usePending<A extends AppDefinition>(
 
 /**
  * Returns `space.conflicts`: the user's updates that didn't turn out as they asked. Each one stays
- * in the list until you accept, dismiss or retry it.
+ * in the list until you dismiss or retry it.
  *
  * @example
  * ```tsx

@@ -329,7 +329,7 @@ export function useDraft<A extends AppDefinition, Row, Values>(
  */
 export function useRefusals<A extends AppDefinition>(
   replica: MaybeReactive<Replica<A> | undefined>, space: MaybeReactive<Space<A> | undefined>,
-  options: RefusalOptions = {},
+  options: NoInfer<RefusalOptions<A>> = {},
 ): Reactive<Refusals> {
   return reactive(refusalsSignal(signals(), getter(replica), getter(space), options));
 }

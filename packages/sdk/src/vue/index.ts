@@ -306,7 +306,7 @@ export function useDraft<A extends AppDefinition, Row, Values>(
  */
 export function useRefusals<A extends AppDefinition>(
   replica: MaybeRefOrGetter<Replica<A> | undefined>, space: MaybeRefOrGetter<Space<A> | undefined>,
-  options: RefusalOptions = {},
+  options: NoInfer<RefusalOptions<A>> = {},
 ): ComputedRef<Refusals> {
   return computed(refusalsSignal(reactivity, getter(replica), getter(space), options));
 }

@@ -2,6 +2,9 @@
  * Keeps spaces that haven't loaded from the handlers of jobs and feeds. A handler that found no
  * rows would succeed and never be called again, so it fails instead. Because it can reach any
  * replica of the process, it is recognised by its asynchronous context.
+ *
+ * Spaces sync independently, so even a loaded one may lack the commit that made the job. A
+ * handler's `open` therefore waits until the space has caught up with the server.
  */
 import { loadGuard } from '../../api/load-guard.js';
 import { OxbowError } from '../../protocol/index.js';
@@ -34,9 +37,13 @@ function watchCalls(): Calls | undefined {
   const hooks = globalThis.process?.getBuiltinModule?.('node:async_hooks');
   if (hooks === undefined) return undefined;
   const storage = new hooks.AsyncLocalStorage<Call>();
+  const isInHandler = (): boolean => storage.getStore()?.isRunning === true;
   loadGuard.check = (missing) => {
-    const space = storage.getStore()?.isRunning === true ? missing() : undefined;
+    const space = isInHandler() ? missing() : undefined;
     if (space !== undefined) throw notLoaded(space);
+  };
+  loadGuard.catchUp = async (space, signal) => {
+    if (isInHandler()) await space.read(() => undefined, { signal });
   };
   return storage;
 }

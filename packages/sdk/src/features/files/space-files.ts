@@ -1,4 +1,5 @@
 /** The files of a space, as the app uses them. */
+import { base64 } from '@scure/base';
 import { mustBeFunction, mustBeOptions } from '../../api/arguments.js';
 import { INSIDES } from '../../api/insides.js';
 import type { Space, SpaceInsides } from '../../api/space.js';
@@ -14,7 +15,6 @@ import { errorMessage, OxbowError, type FileId } from '../../protocol/index.js';
 import { safeType } from '../../protocol/files/routes.js';
 import { mustKnowOptions } from '../../protocol/data/known-options.js';
 import type { LiveQuery } from '../../replica/space/live.js';
-import { textOf } from './drivers/base64.js';
 import type { FileMachine, FileState } from './machine/file-machine.js';
 import type { FileAddress } from './machine/file-server.js';
 import type { Bytes } from './machine/outputs.js';
@@ -195,8 +195,8 @@ export class Files<A extends AppDefinition = AppDefinition> {
         options, (machine, done) => machine.address(this.#space.id, what, timeoutMs, done));
     if (remote) return { ...remote, release: () => undefined };
     if (isReactNative()) {
-      const base64 = textOf(await this.bytes(id, { timeoutMs, signal }));
-      return { url: `data:${safeType(type)};base64,${base64}`, release: () => undefined };
+      const text = base64.encode(await this.bytes(id, { timeoutMs, signal }));
+      return { url: `data:${safeType(type)};base64,${text}`, release: () => undefined };
     }
     const url = URL.createObjectURL(await this.blob(id, { type, timeoutMs, signal }));
     return { url, release: () => URL.revokeObjectURL(url) };

@@ -1,8 +1,7 @@
 /** What a replica loads if it has both files and peers. */
-import { bytesOf, textOf } from './drivers/base64.js';
 import { PeerFiles, type NewPeerFiles } from './machine/peer-files.js';
 
 export const newPeerFiles: NewPeerFiles = (parts) => {
   const members = parts.machine.extension('peers')?.members;
-  return members && new PeerFiles({ ...parts, members, bytesOf, textOf });
+  return members && new PeerFiles({ ...parts, members });
 };

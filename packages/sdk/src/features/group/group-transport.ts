@@ -40,10 +40,12 @@ export class GroupTransport implements Transport {
     });
   }
 
+  /** @hidden */
   connect(events: LinkEvents): () => void {
     return this.#inner.connect({ ...events, closed: () => events.closed('the primary is not reached') });
   }
 
+  /** @hidden */
   token(done: (token: string | undefined) => void): void {
     this.#clock.soon(() => done(this.way?.token));
   }

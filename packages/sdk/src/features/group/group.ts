@@ -2,6 +2,7 @@
  * What an app does with `group()`. The leader tab's `DeviceGroupHost` does the work: other tabs
  * show its state, and pass their commands to it. This file adds the links by hand to invitations.
  */
+import { bytesToHex } from '@noble/hashes/utils.js';
 import type { ConnectedPeers } from '../../api/connected-peers.js';
 import { mustBeOptions } from '../../api/arguments.js';
 import type { Done, Storage } from '../../drivers/storage/storage.js';
@@ -211,7 +212,7 @@ export class Group extends GroupTransport {
 
   /**
    * Call this on the primary to get the contents of a file for `oxbow space import`. The file has
-   * the rows and ledgers of all spaces, but no keys or members. The primary stops committing, even
+   * the data of all spaces, but no keys or members. The primary stops committing, even
    * after a reload, so later updates wait on their devices and a second call returns the same text.
    *
    * Errors: `group-not-primary`, `primary-damaged`, and storage errors.
@@ -342,10 +343,7 @@ export class Group extends GroupTransport {
 
 const USAGE = "group('trip', { primary: () => import('@oxbow/server/in-page') })";
 
-function newSecret(): string {
-  const bytes = crypto.getRandomValues(new Uint8Array(32));
-  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
-}
+const newSecret = (): string => bytesToHex(crypto.getRandomValues(new Uint8Array(32)));
 
 /** A commit is final when it is saved, so it must survive a power failure. */
 function storageBeside(sharedName: string | undefined): Storage {

@@ -9,18 +9,19 @@ import type {
   CommitEntry, KeyText, LedgerLine, OxbowError, Revocations, Row, SpaceId,
 } from '../../protocol/index.js';
 
-/** The module `@oxbow/server/in-page`. */
+/** The module `@oxbow/server/in-page`, which you only pass to `group`. */
 export interface PrimaryCode {
-  /** The Ed25519 key of a group. `secret`: 64 hex digits. */
+  /** The Ed25519 key of a group. `secret`: 64 hex digits. @hidden */
   keyOf(secret: string): { readonly publicKey: string; sign(text: string): string };
   /**
    * Opens the primary's store. It can fail with `bundle-outdated`, `store-damaged` or the errors of
    * `Storage.open`.
+   * @hidden
    */
   openStore(app: AppDefinition, storage: Storage, done: Done<PrimaryStore>): void;
 }
 
-/** The committed state of a group, on the disk of its primary. */
+/** The committed state of a group, on the disk of its primary. @hidden */
 export interface PrimaryStore {
   /** The ID of the store's history, or undefined if the store is empty. */
   readonly history: string | undefined;
@@ -45,7 +46,7 @@ export interface PrimaryStore {
   close(done: Done<void>): void;
 }
 
-/** All committed data of a space. */
+/** All committed data of a space. @hidden */
 export interface SpaceImage {
   readonly space: SpaceId;
   readonly head: { readonly csn: number; readonly at: number; readonly lamport: number };
@@ -58,7 +59,7 @@ export interface SpaceImage {
 /** Rights by the name of a space, or by a pattern such as `cal/*`, as in a token. */
 export type SpaceRights = Readonly<Record<string, 'r' | 'w' | 'rw' | 'all' | 'ask'>>;
 
-/** The options with which a group's primary starts its server. */
+/** The options with which a group's primary starts its server. @hidden */
 export interface ServeOptions {
   readonly app: AppDefinition;
   readonly dev: boolean;
@@ -72,7 +73,7 @@ export interface ServeOptions {
   revocations(): Revocations;
 }
 
-/** The callbacks through which a primary's server reports its state. */
+/** The callbacks through which a primary's server reports its state. @hidden */
 export interface ServeEvents {
   ready(): void;
   /**
@@ -88,7 +89,7 @@ export interface ServeEvents {
   failed(error: OxbowError): void;
 }
 
-/** The server that runs inside a group's primary. */
+/** The server that runs inside a group's primary. @hidden */
 export interface PrimaryServer {
   /** Call this when a client has connected. */
   accept(

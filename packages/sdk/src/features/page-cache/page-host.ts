@@ -7,6 +7,7 @@ import type { Done } from '../../drivers/storage/storage.js';
 import type { AppDefinition } from '../../model/index.js';
 import type { OxbowError, SpaceId } from '../../protocol/index.js';
 import { newListeners } from '../../replica/primitives/listeners.js';
+import { Chores } from '../../host/chores.js';
 import type { Page } from '../../host/page.js';
 import type { HostConfig } from '../../host/host-config.js';
 import type { ReplicaHost, Use } from '../../host/replica-host.js';
@@ -33,6 +34,7 @@ export class PageHost<A extends AppDefinition> implements Page<A> {
   readonly #holds: Record<Use, Map<SpaceId, number>> = { app: new Map(), call: new Map() };
   readonly #stopWatching: () => void;
 
+  readonly chores: Chores;
   onEnd: (() => void) | undefined;
   onDropped: HostConfig<A>['onDropped'];
 
@@ -40,8 +42,10 @@ export class PageHost<A extends AppDefinition> implements Page<A> {
     config: HostConfig<A>, newHost: (config: HostConfig<A>) => ReplicaHost<A>,
     loadReturn: LoadReturn,
   ) {
+    this.chores = new Chores(config.clock);
     this.#config = {
-      ...config, onEnd: () => this.onEnd?.(), onDropped: (open) => this.onDropped?.(open),
+      ...config, chores: this.chores,
+      onEnd: () => this.onEnd?.(), onDropped: (open) => this.onDropped?.(open),
     };
     this.#newHost = newHost;
     this.#loadReturn = loadReturn;
@@ -59,6 +63,7 @@ export class PageHost<A extends AppDefinition> implements Page<A> {
     this.#present.start((started) => {
       if (departure !== this.#departures) return;
       this.#awaitsStart = undefined;
+      if (started.ok) this.chores.beginAfterApp();
       done(started);
     });
   }
@@ -78,12 +83,17 @@ export class PageHost<A extends AppDefinition> implements Page<A> {
   hold(space: SpaceId, use: Use, done: Done<unknown>): () => void {
     const holds = this.#holds[use];
     holds.set(space, (holds.get(space) ?? 0) + 1);
+    this.chores.spaceAsked();
     const stop = this.ask((host) => {
-      host.open(space, done, use);
+      host.open(space, (opened) => {
+        this.chores.spaceAnswered();
+        done(opened);
+      }, use);
       return () => undefined;
     });
     return () => {
       stop();
+      this.chores.spaceAnswered();
       const left = (holds.get(space) ?? 0) - 1;
       if (left > 0) return void holds.set(space, left);
       holds.delete(space);

@@ -475,6 +475,7 @@ describe('signing out', () => {
   /** Provides `localStorage`, which outlives the store. */
   const withLocalStorage = (): void => {
     const items = new Map<string, string>();
+    vi.stubGlobal('window', globalThis);
     vi.stubGlobal('localStorage', {
       getItem: (key: string) => items.get(key) ?? null,
       setItem: (key: string, value: string) => items.set(key, value),

@@ -25,10 +25,12 @@ export interface OpenedQuery<V> {
    * Errors: `live-closed`, `query-in-query`.
    */
   get(): QueryState<V>;
-  /** Calls `fn` once per turn in which the state changed. Returns a function that stops it. */
+  /** Calls `fn` after the state has changed. Returns a function that unsubscribes. */
   subscribe(fn: () => void): () => void;
   /** Closes the query. A live query that gave the list of spaces stays open. */
   close(): void;
+  /** Calls `close` at the end of a block that has declared this with `using`. */
+  [Symbol.dispose](): void;
 }
 
 const USAGE = "openQuery(replica, name, { spaces: ['a', 'b'], args })";
@@ -63,6 +65,12 @@ export function openQuery(
   const query = new LiveNamedQuery({ app, name, args, report });
   const stopList = followList(query, options.spaces, report);
   let leave: (() => void) | undefined = joinPage(query, parts);
+  function close(): void {
+    if (leave === undefined) return;
+    stopList();
+    leave();
+    leave = undefined;
+  }
   return {
     get: () => {
       if (leave === undefined) throw new OxbowError('live-closed', 'This query was closed. Open another one.');
@@ -72,12 +80,8 @@ export function openQuery(
       mustBeFunction(fn, 'query.subscribe(() => …)');
       return query.subscribe(fn);
     },
-    close: () => {
-      if (leave === undefined) return;
-      stopList();
-      leave();
-      leave = undefined;
-    },
+    close,
+    [Symbol.dispose]: close,
   };
 }
 

@@ -2,7 +2,7 @@
  * One `Reader` over the readers of many spaces. A scan is a lazy k-way merge with a binary heap, so
  * the first 50 rows cost one look into each space, however many rows the spaces have.
  */
-import { Hits, type IndexHit, type Reader } from '../../../model/index.js';
+import { Hits, summandsOf, type IndexHit, type Reader, type Summand } from '../../../model/index.js';
 
 /** If several readers have a key, `row` finds that of the first one, and scans find them all. */
 export function mergedReader(readers: readonly Reader[]): Reader {
@@ -28,21 +28,24 @@ interface Cursor {
 }
 
 class MergedHits extends Hits {
-  readonly #heap: Cursor[] = [];
+  readonly #scans: readonly Hits[];
   readonly #reverse: boolean;
+  /** Stays empty until the first hit is taken, because a total needs none. */
+  readonly #heap: Cursor[] = [];
+  #begun = false;
 
   constructor(scans: readonly Hits[], reverse: boolean) {
     super();
+    this.#scans = scans;
     this.#reverse = reverse;
-    scans.forEach((hits, rank) => {
-      const next = hits.take();
-      if (next !== undefined) this.#heap.push({ hits, rank, next });
-    });
-    // A sorted array is a heap.
-    this.#heap.sort((a, b) => (this.#isBefore(a, b) ? -1 : 1));
+  }
+
+  override summands(): readonly Summand[] {
+    return this.#scans.flatMap(summandsOf);
   }
 
   take(): IndexHit | undefined {
+    if (!this.#begun) this.#begin();
     const heap = this.#heap;
     const first = heap[0];
     if (first === undefined) return undefined;
@@ -52,6 +55,16 @@ class MergedHits extends Hits {
     const sinking = next === undefined ? heap.pop() : first;
     if (sinking !== undefined && heap.length > 0) this.#sink(sinking);
     return hit;
+  }
+
+  #begin(): void {
+    this.#begun = true;
+    this.#scans.forEach((hits, rank) => {
+      const next = hits.take();
+      if (next !== undefined) this.#heap.push({ hits, rank, next });
+    });
+    // A sorted array is a heap.
+    this.#heap.sort((a, b) => (this.#isBefore(a, b) ? -1 : 1));
   }
 
   /** Puts the cursor at the root, and moves it down to its place. */

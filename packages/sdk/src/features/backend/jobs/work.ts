@@ -24,10 +24,10 @@ export interface Job {
   readonly lock: Lock;
 }
 
+// This is the type of a method, because only then may a handler narrow its arguments.
 /**
  * Does one job. It succeeds unless it throws or rejects, and opening or querying a space that
- * hasn't loaded throws `space-not-loaded` in it. The type is that of a method, so that a handler
- * may declare the type of its arguments.
+ * hasn't loaded throws `space-not-loaded` in it. A handler may declare the type of its arguments.
  */
 export type Handler = { handle(args: unknown, job: Job): unknown }['handle'];
 

@@ -11,11 +11,12 @@
  * | `piece` place piece | the bytes |
  * | `has` place piece | nothing: it lists the pieces without reading them |
  */
+import { base64 } from '@scure/base';
 import type { ChunkStore, Done, Store, StoreOp } from '../../../drivers/storage/storage.js';
 import { failed, succeeded } from '../../../drivers/storage/store-queue.js';
+import { bytesIn } from '../../../protocol/data/encodings.js';
 import { OxbowError } from '../../../protocol/index.js';
 import type { CheckedRecord, RecordCheck } from '../../../protocol/data/record-check.js';
-import { bytesOf, textOf } from './base64.js';
 
 export interface StoreLender {
   /** See `ReplicaHost.beside`. */
@@ -94,13 +95,13 @@ export function recordChunks(
     }),
     note: (place, text, done) => write([put(NOTE + place, text)], done),
     get: (place, piece, done) => read(`${PIECE}${place} ${piece}`, '\0', done, ([found]) => {
-      const bytes = found && bytesOf(found[1]);
+      const bytes = found && bytesIn(base64, found[1]);
       if (bytes && found.check) checks.set(bytes, found.check);
       done(succeeded(bytes));
     }),
     checkOf: (bytes) => checks.get(bytes),
     put: (place, piece, bytes, done) => write(
-      [put(`${HAS}${place} ${piece}`), put(`${PIECE}${place} ${piece}`, textOf(bytes))], done),
+      [put(`${HAS}${place} ${piece}`), put(`${PIECE}${place} ${piece}`, base64.encode(bytes))], done),
     remove,
   };
 }

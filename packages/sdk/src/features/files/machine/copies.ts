@@ -3,7 +3,8 @@
  * Each tab has the notes of all copies in memory, and tells the others what it changes. A piece is
  * written before the note that counts it, and is checked whenever it is read.
  */
-import { hashOfChunk, hashOfList, hexOf, sizeOfFile } from '../../../protocol/files/file-id.js';
+import { bytesToHex } from '@noble/hashes/utils.js';
+import { hashOfChunk, hashOfList, sizeOfFile } from '../../../protocol/files/file-id.js';
 import { OxbowError, type FileId, type Piece, type SpaceId } from '../../../protocol/index.js';
 import type { Bytes, Copy, FileOutputs, FileMessage, Move } from './outputs.js';
 import { call, type Done, type Task } from './task.js';
@@ -135,7 +136,7 @@ export class Copies {
   /** `list`: needed for a chunk. */
   *isRight(id: FileId, piece: Piece, bytes: Bytes, list = new Uint8Array()): Task<boolean> {
     const hash = yield* call<Uint8Array>((done) => this.#out.sha256(bytes, done));
-    return hexOf(hash) === (piece === 'list' ? hashOfList(id) : hashOfChunk(list, piece));
+    return bytesToHex(hash) === (piece === 'list' ? hashOfList(id) : hashOfChunk(list, piece));
   }
 
   #set(copy: Copy): void {

@@ -406,6 +406,10 @@ export class FileMachine implements FilesExtension {
     this.#wake();
   }
 
+  shrinkCache(): void {
+    this.#tell({ kind: 'full' });
+  }
+
   onRowsDropped(open: OpenSpace): void {
     this.#server.drop(open.space);
     this.#whenLoaded(() => {
@@ -433,9 +437,9 @@ export class FileMachine implements FilesExtension {
     const sha256 = (bytes: Bytes): Task<Uint8Array> =>
       call((done) => this.#out.sha256(bytes, done));
     const put = (piece: Piece, bytes: Bytes): Task<void> =>
-      this.#withRoom(() => this.#copies.put(place, piece, bytes));
+      this.#withRoomForOwn(() => this.#copies.put(place, piece, bytes));
     // The id is known only at the end. Until then the note tells whose chunks these are.
-    yield* this.#withRoom(() => this.#copies.make(draft));
+    yield* this.#withRoomForOwn(() => this.#copies.make(draft));
     const list = new Uint8Array(Math.ceil(size / chunkBytes) * HASH_BYTES);
     for (let chunk = 0, from = 0; from < size; chunk++, from += chunkBytes) {
       const to = Math.min(size, from + chunkBytes);
@@ -446,7 +450,7 @@ export class FileMachine implements FilesExtension {
     const id = fileIdOf(size, yield* sha256(list));
     yield* put('list', list);
     const copy = { ...draft, id, bytes: size, isUnsent: true, isFresh: true };
-    yield* this.#withRoom(() => this.#copies.make(copy));
+    yield* this.#withRoomForOwn(() => this.#copies.make(copy));
     return id;
   }
 
@@ -627,10 +631,21 @@ export class FileMachine implements FilesExtension {
     const first = yield* attempt(write());
     if (first.ok) return;
     if (first.error.code !== 'store-full') throw first.error;
-    this.#tell({ kind: 'full' });
+    this.shrinkCache();
     // A slow disk needs longer than one pause to delete the cache.
     do yield* this.#sleep(RETRY_MS); while (this.#copies.isDeleting);
     yield* write();
+  }
+
+  /** A file of the user's may also take the room of downloaded spaces. */
+  *#withRoomForOwn(write: () => Task<void>): Task<void> {
+    for (;;) {
+      const written = yield* attempt(this.#withRoom(write));
+      if (written.ok) return;
+      const stored = this.#machine.extension('stored-spaces');
+      if (written.error.code !== 'store-full' || !stored?.makeRoom) throw written.error;
+      if (!(yield* call<boolean>((done) => stored.makeRoom?.(done)))) throw written.error;
+    }
   }
 
   *#sleep(delayMs: number): Task<void> {

@@ -3,6 +3,8 @@
  * only when one has arrived. So the link never holds more than two slices, whatever its speed, and
  * an update does not wait behind a file.
  */
+import { base64 } from '@scure/base';
+import { bytesIn } from '../../../protocol/data/encodings.js';
 import { pieceBytes } from '../../../protocol/files/file-id.js';
 import type { FileSlice } from '../../../protocol/index.js';
 import { fileSliceBytes, fileSlicesMax } from '../../../protocol/data/limits.js';
@@ -16,8 +18,6 @@ export interface AskingParts {
   readonly out: FileOutputs;
   readonly members: MemberLinks;
   readonly chunkBytes: number;
-  /** Undefined if the text is not base64. */
-  bytesOf(text: string): Bytes | undefined;
 }
 
 /** Two slices need 13 s on the slowest supported link. */
@@ -80,7 +80,7 @@ export class Asking {
       const { from } = work;
       work.from += fileSliceBytes;
       const text = this.isUsable ? yield* this.#slice(what, from) : undefined;
-      const slice = text === undefined ? undefined : this.#parts.bytesOf(text);
+      const slice = text === undefined ? undefined : bytesIn(base64, text);
       const length = Math.min(fileSliceBytes, work.bytes.length - from);
       if (slice?.length === length) work.bytes.set(slice, from);
       else work.isFailed = true;

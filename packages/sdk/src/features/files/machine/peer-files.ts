@@ -5,6 +5,8 @@
  * Only the leader tab has the links. It tells the other tabs in which spaces it has peers, and
  * fetches pieces for them.
  */
+import { base64 } from '@scure/base';
+import { bytesIn } from '../../../protocol/data/encodings.js';
 import { isFileId } from '../../../protocol/files/file-id.js';
 import {
   OxbowError, type FileAsk, type FileId, type FileSlice, type Piece, type ReplicaId, type SpaceId,
@@ -85,7 +87,7 @@ export class PeerFiles implements FileSource {
   }
 
   hear(message: FileMessage): void {
-    const { machine, out, downloads, textOf } = this.#parts;
+    const { machine, out, downloads } = this.#parts;
     if (message.kind === 'near' && !out.isLeaderTab()) {
       if (message.seat !== this.#leaderTab?.seat) this.#forgetLeaderTab();
       this.#leaderTab = message;
@@ -97,7 +99,7 @@ export class PeerFiles implements FileSource {
       const { ask, what: { space, id, piece } } = message;
       // After a failure, the other tab has its own error for a file that is absent.
       run(downloads.read(space, id, piece), (read) =>
-        out.post({ kind: 'fetched', ask, text: read.ok ? textOf(read.value) : undefined }));
+        out.post({ kind: 'fetched', ask, text: read.ok ? base64.encode(read.value) : undefined }));
     } else if (message.kind === 'fetched') this.#askedOfLeaderTab.get(message.ask)?.(message.text);
   }
 
@@ -164,13 +166,13 @@ export class PeerFiles implements FileSource {
   }
 
   #askLeaderTab(what: FilePiece): Task<Bytes | undefined> {
-    const { out, bytesOf } = this.#parts;
+    const { out } = this.#parts;
     return call((done) => {
       const ask = out.newId();
       const answer = (text?: string): void => {
         cancel();
         this.#askedOfLeaderTab.delete(ask);
-        done({ ok: true, value: text === undefined ? undefined : bytesOf(text) });
+        done({ ok: true, value: text === undefined ? undefined : bytesIn(base64, text) });
       };
       const cancel = out.after(LEADER_TAB_MS, () => answer());
       this.#askedOfLeaderTab.set(ask, answer);

@@ -2,6 +2,7 @@
  * Answers the questions of one peer for slices of files. It gives only what this device has in
  * that space, and fetches nothing: otherwise questions could run in circles.
  */
+import { base64 } from '@scure/base';
 import type { FileAsk } from '../../../protocol/index.js';
 import { fileSliceBytes, fileSlicesMax } from '../../../protocol/data/limits.js';
 import type { MemberLinks } from '../../../replica/links/member-links.js';
@@ -16,7 +17,6 @@ export interface ServingParts {
   readonly out: FileOutputs;
   readonly members: MemberLinks;
   readonly downloads: Downloads;
-  textOf(bytes: Bytes): string;
 }
 
 type Ask = FileAsk & FilePiece;
@@ -71,8 +71,8 @@ export class Serving {
   }
 
   #answer({ serial }: Ask, slice?: Bytes): void {
-    const { members, textOf } = this.#parts;
-    const text = slice?.length ? textOf(slice) : undefined;
+    const { members } = this.#parts;
+    const text = slice?.length ? base64.encode(slice) : undefined;
     members.send(this.#link, { kind: 'file-slice', serial, text });
   }
 }

@@ -5,7 +5,7 @@
 import { describe, expect, it } from 'vitest';
 import type { CommitEntry, ReplicaId, SpaceId, SpaceMessage } from '../../../protocol/index.js';
 import { CommitsTogether, partsWaitMs } from './commits-together.js';
-import type { Arrived } from '../../../replica/links/sync-link.js';
+import type { Arrived } from '../../../replica/links/gathered-commits.js';
 
 // reason: tests name their spaces and replicas.
 const space = (name: string): SpaceId => name as SpaceId;

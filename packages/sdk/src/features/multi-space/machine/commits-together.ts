@@ -6,7 +6,8 @@
  * `csn` is the number of a commit in its space.
  */
 import type { CommitEntry, SpaceId, SpaceMessage } from '../../../protocol/index.js';
-import type { Arrived, Receivers, Together } from '../../../replica/links/sync-link.js';
+import type { Arrived } from '../../../replica/links/gathered-commits.js';
+import type { Receivers, Together } from '../../../replica/links/sync-link.js';
 
 /** How long a commit waits for the commits of the same update in other open spaces, ms. */
 export const partsWaitMs = 2_000;

@@ -30,16 +30,21 @@ export class JointSpace implements Neighbours, Joint {
   readonly space: SpaceId;
   readonly log: JointLog;
   readonly find: Joint['find'];
+  readonly insertsAtRisk: Neighbours['insertsAtRisk'];
   readonly #order: AuthorOrder;
   /** See `mayUse`. It may have more spaces than that, until the log is empty. */
   readonly #used = new Set<SpaceId>();
   #isForbidden = false;
 
-  constructor(space: SpaceId, find: Joint['find'], order: AuthorOrder) {
+  constructor(
+    space: SpaceId, find: Joint['find'], order: AuthorOrder,
+    insertsAtRisk: Neighbours['insertsAtRisk'],
+  ) {
     this.space = space;
     this.log = new JointLog(space, (entries) => order.predecessors.arrived(space, entries));
     this.#order = order;
     this.find = find;
+    this.insertsAtRisk = insertsAtRisk;
   }
 
   get hasOwnWrites(): boolean {

@@ -2,7 +2,7 @@
  * Connects the open spaces of a replica, so that an update can write to several of them
  * (joint-space.ts). Only pages with an app that has such updates load this file and its imports.
  */
-import type { SpaceId } from '../../../protocol/index.js';
+import type { EditedRow, SpaceId } from '../../../protocol/index.js';
 import { CommitsTogether } from './commits-together.js';
 import type { Neighbour } from './joint-log.js';
 import { JointSpace } from './joint-space.js';
@@ -37,9 +37,13 @@ export const joinSpaces: JoinSpaces = (machine) => {
       if (joint !== undefined) what(joint, replica);
     }
   };
+  const insertsAtRisk = (history: string, except: SpaceId): EditedRow[] =>
+    [...spaces].flatMap(([space, { replica }]) =>
+      (space === except ? [] : replica.insides.settler.historyChange.insertsAtRisk(history)));
   return {
     newTogether: (csnOf, receivers) => new CommitsTogether(csnOf, receivers),
-    neighboursOf: (space) => new JointSpace(space, find, { predecessors, sending }),
+    neighboursOf: (space) => new JointSpace(
+      space, find, { predecessors, sending }, (history) => insertsAtRisk(history, space)),
     opened: (space) => {
       // An app may open many spaces offline, so this must not go through all logs each time.
       if (spaces.get(space)?.replica.insides.state.layers.log.size) predecessors.spacesChanged();

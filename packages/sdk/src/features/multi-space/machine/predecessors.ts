@@ -29,6 +29,8 @@ export class Predecessors {
   #sizeMax = 0;
   /** The predecessors of updates that were stored without this record. */
   #derived = new WeakMap<LogEntry, readonly Predecessor[]>();
+  /** The tab for whose updates `#heads` is made. Undefined until it has written. */
+  #tab: string | undefined;
 
   /** `waiting` returns the updates of all open spaces that this device must bring to the server. */
   constructor(waiting: () => readonly Placed[], ofPeers: PeerUpdates) {
@@ -59,6 +61,9 @@ export class Predecessors {
    */
   record(made: Placed, run: Execution, needed: readonly Placed[]): void {
     const { entry } = made;
+    const tab = tabOf(entry.update.id.replica);
+    if (tab !== this.#tab) this.#forget();
+    this.#tab = tab;
     // An update that has left its log without a commit no longer stands for those before it.
     const isGone = ({ entry: { removed, stage } }: Placed): boolean => removed && stage !== 'committed';
     for (const space of spacesOf(made, run)) {
@@ -170,12 +175,11 @@ export class Predecessors {
     all: ReadonlyMap<SpaceId, Heads>, placed: Placed, follows: readonly Predecessor[],
   ): void {
     if (follows.length === 0) return;
-    // Other tabs do not name an unsaved update, so it cannot stand for their own updates.
+    // This tab doesn't name an unsaved update of another one, which therefore stands for nothing.
     const { own, stage, update: { id } } = placed.entry;
-    const replaced = own && stage === 'local'
-      ? follows.filter(({ replica }) => tabOf(replica) === tabOf(id.replica)) : follows;
+    if (own && stage === 'local' && tabOf(id.replica) !== this.#tab) return;
     const spaces = spacesOf(placed);
-    for (const one of replaced) {
+    for (const one of follows) {
       const named = this.ofPeers.find(one);
       if (named === undefined) continue;
       const lane = laneOfEntry(one.space, named);

@@ -104,6 +104,9 @@ function indexOf(table: unknown, name: string): RankIndex {
       'bad-query', `'${name}' is no index that ends with a rank. Write: place(tx.card, 'byRank', [], …).`,
     );
   }
+  if (index.caseless !== undefined) {
+    throw new OxbowError('bad-query', `'${name}' has caseless(), so it cannot order a list. Give the ranks an index of plain fields.`);
+  }
   return { access: table, key: shape.key, fields: index.fields.slice(0, -1), rank };
 }
 

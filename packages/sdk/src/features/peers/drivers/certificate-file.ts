@@ -3,7 +3,7 @@
  * fingerprint in advance, so it must stay the same. Browsers compare only the fingerprint, so the
  * certificate is signed by itself and has no end. Node can read certificates, but not make them.
  */
-import { createHash, generateKeyPairSync, sign, X509Certificate } from 'node:crypto';
+import { createHash, generateKeyPairSync, hash, sign, X509Certificate } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { renameOver, syncFile } from '../../../drivers/disk/index.js';
 
@@ -24,7 +24,7 @@ export function certificateFile(path: string): FixedCertificate {
   }
   const pem = readFileSync(path);
   return {
-    fingerprint: createHash('sha256').update(new X509Certificate(pem).raw).digest('base64url'),
+    fingerprint: hash('sha256', new X509Certificate(pem).raw, 'base64url'),
     password: createHash('sha256').update('password').update(pem).digest('hex'),
   };
 }

@@ -4,6 +4,9 @@
  *
  * A replica needs a new id at once, but making a key takes a moment. So one key is always ready.
  */
+import { bytesToHex } from '@noble/hashes/utils.js';
+import { base64urlnopad } from '@scure/base';
+import { bytesIn } from '../../../protocol/data/encodings.js';
 import {
   isOfKey, OxbowError, replicaOfKeyHash, type ReplicaId, type SignatureCheck,
 } from '../../../protocol/index.js';
@@ -113,9 +116,9 @@ export async function areSigned(checks: readonly SignatureCheck[]): Promise<read
     const present = imported.get(key) ?? importKey(key);
     imported.set(key, present);
     const publicKey = await present;
-    const bytes = toBytes(signature);
+    const bytes = bytesIn(base64urlnopad, signature);
     if (publicKey === undefined || bytes === undefined) return false;
-    const raw = replica === undefined ? undefined : toBytes(key);
+    const raw = replica === undefined ? undefined : bytesIn(base64urlnopad, key);
     if (raw !== undefined && await replicaOf(raw) !== replica) return false;
     return crypto.subtle.verify(ED25519, publicKey, bytes, utf8.encode(text));
   }));
@@ -130,12 +133,12 @@ async function newKey(isExtractable: boolean): Promise<ReplicaKey> {
 
 async function replicaOf(rawKey: ArrayBuffer | Uint8Array<ArrayBuffer>): Promise<ReplicaId> {
   const hash = new Uint8Array(await crypto.subtle.digest('SHA-256', rawKey));
-  return replicaOfKeyHash(Array.from(hash, (byte) => byte.toString(16).padStart(2, '0')).join(''));
+  return replicaOfKeyHash(bytesToHex(hash));
 }
 
 /** Undefined: the text is no key. */
 async function importKey(text: string): Promise<CryptoKey | undefined> {
-  const bytes = toBytes(text);
+  const bytes = bytesIn(base64urlnopad, text);
   if (bytes?.length !== 32) return undefined;
   try {
     return await crypto.subtle.importKey('raw', bytes, ED25519, false, ['verify']);
@@ -147,23 +150,7 @@ async function importKey(text: string): Promise<CryptoKey | undefined> {
 
 const utf8 = new TextEncoder();
 
-const toText = (bytes: ArrayBuffer): string =>
-  btoa(String.fromCharCode(...new Uint8Array(bytes)))
-    .replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
-
-/** Undefined: the text is not base64url. */
-function toBytes(text: string): Uint8Array<ArrayBuffer> | undefined {
-  let binary: string;
-  try {
-    binary = atob(text.replaceAll('-', '+').replaceAll('_', '/'));
-  } catch {
-    return undefined;
-  }
-  // `Uint8Array.from` is ten times slower, and each signature comes through here.
-  const bytes = new Uint8Array(binary.length);
-  for (let i = 0; i < binary.length; i++) bytes[i] = binary.charCodeAt(i);
-  return bytes;
-}
+const toText = (bytes: ArrayBuffer): string => base64urlnopad.encode(new Uint8Array(bytes));
 
 const cannotMake = (cause: unknown): OxbowError => new OxbowError(
   'keys-unavailable',

@@ -7,6 +7,8 @@
  * password, the SHA-256 fingerprint of the DTLS certificate, and one `host!port` for each address.
  * `~` and 22 characters stand for a name like `<uuid>.local`, with which browsers hide an address.
  */
+import { base64urlnopad, hex } from '@scure/base';
+import { bytesIn } from '../../../protocol/data/encodings.js';
 import { OxbowError } from '../../../protocol/index.js';
 
 export interface Description {
@@ -101,21 +103,12 @@ function longHost(text: string): string | undefined {
   return `${digits.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12})$/, '$1-$2-$3-$4-$5')}.local`;
 }
 
-const DIGITS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_';
-
-/** From hex digits to base64url. Written here because the language has no function for it. */
-function base64Of(hex: string): string {
-  let bits = Array.from(hex, (digit) => Number.parseInt(digit, 16).toString(2).padStart(4, '0')).join('');
-  bits = bits.padEnd(Math.ceil(bits.length / 6) * 6, '0');
-  return (bits.match(/.{6}/g) ?? []).map((six) => DIGITS.charAt(Number.parseInt(six, 2))).join('');
-}
+const base64Of = (digits: string): string => base64urlnopad.encode(hex.decode(digits));
 
 /** Undefined: the text is not base64url. */
 function hexOf(text: string): string | undefined {
-  if (!/^[\w-]{1,256}$/.test(text)) return undefined;
-  const bits = Array.from(text, (char) => DIGITS.indexOf(char).toString(2).padStart(6, '0')).join('');
-  const bytes = bits.slice(0, Math.floor(bits.length / 8) * 8).match(/.{4}/g) ?? [];
-  return bytes.map((four) => Number.parseInt(four, 2).toString(16)).join('');
+  const bytes = bytesIn(base64urlnopad, text);
+  return bytes && hex.encode(bytes);
 }
 
 const invalid = (type: Description['type']): OxbowError => new OxbowError(

@@ -1,6 +1,5 @@
 /** A named query on the rows of one open space, with the updates that still wait. */
 import { type Observed, type TxCore } from '../../../model/index.js';
-import { freezeResult } from '../../../model/values/freeze.js';
 import { queryOnDevice, type QueryCall } from '../../../model/run/named-query.js';
 import { OxbowError, type Value } from '../../../protocol/index.js';
 import { LiveQueries, type LiveQuery } from '../../../replica/space/live.js';
@@ -22,11 +21,8 @@ export class DeviceSource {
     this.#lives = new LiveQueries(() => runner);
     // reason: the `tx` of each app is a `TxCore`.
     const run = (tx: unknown): Value => queryOnDevice(runner.app, tx as TxCore, call);
-    this.#live = this.#lives.open((): Observed<Value> => {
-      const observed = runner.observe(replica.rows('tentative'), run);
-      if (observed.ok) freezeResult(observed.result);
-      return observed;
-    }, 'tentative');
+    this.#live = this.#lives.open(
+      (): Observed<Value> => runner.observe(replica.rows('tentative'), run, true), 'tentative');
     replica.lives.followers.add(this.#lives);
   }
 

@@ -112,7 +112,10 @@ export interface Revive {
   readonly opener?: CharId;
   readonly id: CharId;
   readonly revive: Piece;
-  /** This takes back only one deletion, so what others have deleted as well stays deleted. */
+  /**
+   * This takes back only one deletion, so what others have deleted as well stays deleted. A stored
+   * undo without it, or a row without `drops`, brings that back too.
+   */
   readonly isUndo?: boolean;
   /** The author saw the first character deleted. If it never was, an edit is missing. */
   readonly wasDeleted?: true;
@@ -128,7 +131,10 @@ export interface TextEdit {
   /** The id of the text. */
   readonly text: string;
   readonly ops: readonly Operation[];
-  /** The checksum of the initial content that the author saw, if an operation names part of it. */
+  /**
+   * The checksum of the initial content that the author saw, if an operation names part of it.
+   * @hidden
+   */
   readonly initial?: string;
 }
 

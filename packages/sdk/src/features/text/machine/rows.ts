@@ -82,19 +82,25 @@ export interface TextRow {
   readonly parts: readonly Part[];
   readonly next: CharId | null;
   readonly marks?: Marks;
-  /** Only in the row of a marker whose block was deleted. */
+  /** Only in the row of a marker whose block was deleted. @hidden */
   readonly remains?: Remains;
-  /** Only in the row of a marker that was changed: the first character that its author saw. */
+  /**
+   * Only in the row of a marker that was changed: the first character that its author saw.
+   * @hidden
+   */
   readonly changedFor?: CharId;
-  /** Only in the row of an atom: how many `set` operations have named it. */
+  /** Only in the row of an atom: how many `set` operations have named it. @hidden */
   readonly sets?: number;
-  /** The row's atom was deleted once, or its characters were deleted and brought back. */
+  /** The row's atom was deleted once, or its characters were deleted and brought back. @hidden */
   readonly wasDeleted?: true;
-  /** Only in a row that shows nothing: how often its characters were deleted a further time. */
+  /**
+   * Only in a row that shows nothing: how often its characters were deleted a further time.
+   * @hidden
+   */
   readonly drops?: number;
-  /** Only in the head, while `deleteText` has left rows. */
+  /** Only in the head, while `deleteText` has left rows. @hidden */
   readonly isDeleted?: true;
-  /** Only in the head: the checksum of the initial content, if there was any. */
+  /** Only in the head: the checksum of the initial content, if there was any. @hidden */
   readonly initial?: string;
 }
 

@@ -42,7 +42,7 @@ export interface Watch<R, K> {
    * Errors: `live-closed`, `query-in-query`.
    */
   take(): RowNews<R, K>;
-  /** Calls `fn` once per turn in which rows have changed. Returns a function that stops it. */
+  /** Calls `fn` after rows have changed. Returns a function that unsubscribes. */
   subscribe(fn: () => void): () => void;
   /** Ends the watch; `take` then throws `live-closed`. */
   close(): void;

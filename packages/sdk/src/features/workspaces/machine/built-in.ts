@@ -3,9 +3,13 @@
  * `oxbow check` would otherwise ask the app's author about schemas that they didn't write, and the
  * server couldn't tell which mutations may reach the homes of other users.
  */
+import type { MutationOf, MutationOptions } from '../../../model/index.js';
 import { OxbowError } from '../../../protocol/index.js';
 import type { Roles } from './roles.js';
 import { isHomeSpace } from './spaces.js';
+
+/** Like `DefineMutation`, except that the results need no `server.authorize`. */
+export type DefineBuiltIn<T> = <S = undefined>(options: MutationOptions<T, S>) => MutationOf<T, S>;
 
 export const builtIn = <T extends object>(table: T): T => Object.assign(table, { isBuiltIn: true });
 

@@ -8,7 +8,7 @@
  * the members' space they would never receive the commit.
  */
 import { mutation, reject, type ReadTx, type Rejection, type Tx } from '../../../model/index.js';
-import { builtIn, markMutations } from './built-in.js';
+import { builtIn, markMutations, type DefineBuiltIn } from './built-in.js';
 import { fields, isName, isToken } from './fields.js';
 import { addToHome, HOMES_PER_UPDATE_MAX, removeFromHome } from './homes.js';
 import { defineInvitations, mustBeHome, revokeAllOf } from './invitations.js';
@@ -77,7 +77,7 @@ export function defineWorkspaces<Role extends string>(options: WorkspacesOptions
   const founder = mustHaveManager(roles);
   const tables = workspaceTables<Role>();
   type Tables = typeof tables;
-  const define = mutation<Tables>();
+  const define: DefineBuiltIn<Tables> = mutation<Tables>();
 
   /** `tx` is that of the new member's home. */
   function join(tx: Tx<Tables>, workspace: WorkspaceRow, name: string, role: Role): void {

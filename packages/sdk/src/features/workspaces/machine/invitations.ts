@@ -5,7 +5,7 @@ import {
 } from '../../../model/index.js';
 import { isRecoveringHistory, OxbowError } from '../../../protocol/index.js';
 import { mustKnowOptions } from '../../../protocol/data/known-options.js';
-import { builtIn, markMutations } from './built-in.js';
+import { builtIn, markMutations, type DefineBuiltIn } from './built-in.js';
 import { fields, isName, isToken } from './fields.js';
 import { isRoleOf, mustHaveManager, mustManage, type MembersTx, type Roles } from './roles.js';
 import {
@@ -102,7 +102,7 @@ export function defineInvitations<Role extends string, AppTx>(
   mustHaveManager(roles);
   if (!(invitationDays > 0)) throw new OxbowError('bad-app', 'Give `invitationDays` above 0.');
   type Tables = { invitation: ReturnType<typeof invitationTable<Role>> };
-  const define = mutation<Tables>();
+  const define: DefineBuiltIn<Tables> = mutation<Tables>();
   const mutations = {
     createInvitation: define({
       args: fields<{ id: string; role: Role }>({ id: isToken, role: isRoleOf(roles) }),

@@ -1,4 +1,5 @@
 /** Turns the writes of a feed's change into the columns of the team's tables. It runs no SQL. */
+import { bytesToHex } from '@noble/hashes/utils.js';
 import { keyText, type Key } from '../../../../model/index.js';
 import type { Row } from '../../../../protocol/index.js';
 import type { AnyWrite } from '../../../backend/feed/change.js';
@@ -184,7 +185,7 @@ function toJson(this: Record<string, unknown>, field: string, value: unknown): u
   if (isBinary(given)) {
     const bytes = given instanceof ArrayBuffer
       ? new Uint8Array(given) : new Uint8Array(given.buffer, given.byteOffset, given.byteLength);
-    return `\\x${Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')}`;
+    return `\\x${bytesToHex(bytes)}`;
   }
   if (given instanceof Date && value === null) throw new Error('`row` has returned an invalid date');
   if (value instanceof Map || value instanceof Set) throw new Error('`row` has returned a Map or a Set');

@@ -33,7 +33,10 @@ export interface RowRecord {
   readonly stored?: Hashes | undefined;
   /** The last values of the columns that `row` no longer returns. */
   readonly former?: Hashes | undefined;
-  /** The fields that `row` has read, and the hash of their values (inputs.ts). */
+  /**
+   * The fields that `row` has read, and the hash of their values (inputs.ts). A record that lacks
+   * them gets them when its row is next compared.
+   */
   readonly inputs?: { readonly fields: readonly string[]; readonly hash: string } | undefined;
   readonly filled?: Filled | undefined;
 }
