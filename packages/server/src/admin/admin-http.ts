@@ -22,7 +22,7 @@ import { socketLimits } from '../clients/limits.js';
 import { endResponse } from '../drivers/client-links/end-response.js';
 import { pastWanted, type PastWanted } from '../backup/past-state.js';
 import {
-  spaceUnknown, type Lines, type SpaceDetails, type SpaceFigures, type SpacePart,
+  spaceUnknown, type Lines, type Listed, type SpaceDetails, type SpaceFigures, type SpacePart,
 } from '../backup/space-figures.js';
 import { paced } from '../backup/paced.js';
 import { isPlace, pieceOfName } from '../files/chunk-store.js';
@@ -39,8 +39,8 @@ export interface AdminOptions {
   doctor(): Promise<unknown>;
   /** Sends a backup of the state or its past. If it cannot send one, resolves with the reason. */
   backup(response: ServerResponse, past?: PastWanted): Promise<Advice | undefined>;
-  /** Lists all spaces. Errors: `server-starting`, `store-damaged`, `node-unreachable`. */
-  listSpaces(): Promise<readonly SpaceFigures[]>;
+  /** Lists the spaces. Errors: `server-starting`, `store-damaged`, `node-unreachable`. */
+  listSpaces(listed: Listed): Promise<readonly SpaceFigures[]>;
   /** Reads a part of a space. Undefined: there is no such space. Errors: as `listSpaces`. */
   readSpace(space: SpaceId, part: SpacePart): Promise<Lines | undefined>;
   /** The node that leads the space, as far as this node knows. Errors: `server-starting`. */
@@ -177,9 +177,10 @@ function answerReport(response: ServerResponse, url: URL, options: AdminOptions)
       return sendResult(response, options.doctor());
     case '/cluster/recovery':
       return sendResult(response, options.recovery(false));
-    case '/cluster/spaces':
-      return orFail(
-        response, options.listSpaces().then((spaces) => sendLines(response, linesOf(spaces))));
+    case '/cluster/spaces': {
+      const listing = options.listSpaces(url.searchParams.has('importing') ? 'importing' : 'all');
+      return orFail(response, listing.then((spaces) => sendLines(response, linesOf(spaces))));
+    }
     case '/cluster/erased': {
       const numberOf = (name: string): number => Number(url.searchParams.get(name) ?? NaN);
       const place = { group: numberOf('group'), slot: numberOf('slot') };

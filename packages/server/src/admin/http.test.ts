@@ -40,3 +40,22 @@ test.each([
   expect(end).toBe('cut');
   await new Promise<void>((resolve) => { server.close(resolve); });
 });
+
+test('a request that offers an upgrade to HTTP/2 is answered like any other', async () => {
+  const server = await listenHttp({
+    host: '127.0.0.1',
+    port: 0,
+    connectionsMax: 10,
+    readiness: () => ({ ready: true, state: 'ready', warnings: [] }),
+    metrics: () => Promise.resolve({ type: 'text/plain', text: '' }),
+    upgrade: () => undefined,
+    failedToAccept: () => undefined,
+    admin: () => undefined,
+    files: () => undefined,
+  });
+  const client = connect(server.address.port, '127.0.0.1').setEncoding('utf8');
+  client.write('GET /readyz HTTP/1.1\r\nhost: a\r\nconnection: Upgrade\r\nupgrade: h2c\r\n\r\n');
+  const [answer] = await once(client, 'data');
+  expect(answer).toMatch(/^HTTP\/1.1 200 /);
+  await new Promise<void>((resolve) => { server.close(resolve); });
+});

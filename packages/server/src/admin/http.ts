@@ -20,6 +20,7 @@ import type { Siblings } from '../drivers/client-links/sibling-relay.js';
 import { FILES_PATH } from '../drivers/files/files-http.js';
 import { noteConnection } from '../drivers/process/turn-end.js';
 import { ADMIN_PATH, admit } from './admin-http.js';
+import { isWebSocketUpgrade } from './websocket-upgrade.js';
 
 /**
  * How many connections may wait in the kernel. Node's default of 511 overflows when many devices
@@ -99,6 +100,7 @@ export function listenHttp(options: HttpOptions): Promise<HttpServer> {
       connectionsCheckingInterval: headersMs / 4,
       keepAliveTimeout: socketLimits.keepAliveMs,
       noDelay: true,
+      shouldUpgradeCallback: isWebSocketUpgrade,
     },
     (request, response) => answer(request, response, options),
   );

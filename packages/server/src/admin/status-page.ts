@@ -2,7 +2,7 @@
  * The status page as a single document. It loads nothing else, so it works even when the cluster
  * has problems. The source of its script is in packages/server/status-page.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { STATUS_SCRIPT } from './status-page-script.js';
 import { STATUS_STYLE } from './status-page-style.js';
 
@@ -52,7 +52,7 @@ const PAGE = `<!doctype html>
 </html>
 `;
 
-const SCRIPT_HASH = `sha256-${createHash('sha256').update(STATUS_SCRIPT).digest('base64')}`;
+const SCRIPT_HASH = `sha256-${hash('sha256', STATUS_SCRIPT, 'base64')}`;
 
 /**
  * Returns the page. `scriptHash` belongs into its content security policy, so that the browser runs

@@ -8,6 +8,7 @@ import {
 } from '@oxbow/sdk/internal';
 import { isPlace } from '../files/chunk-store.js';
 import type { PlacedFile } from '../files/file-copies.js';
+import { IMPORT_TABLE, importMarkOf, isUnfinished } from '../space/store/import-mark.js';
 import { ifReadable } from '../space/store/stored-commits.js';
 import type { TravellingRecord } from '../store/records/state-chunks.js';
 import {
@@ -25,6 +26,8 @@ export class BackupContents {
   readonly files: BackedUpFile[] = [];
   /** The spaces with a row, a commit or a line of the ledger that cannot be decoded. */
   readonly damaged = new Set<SpaceId>();
+  /** The spaces that an unfinished import keeps closed. */
+  readonly importing: SpaceId[] = [];
   readonly #spaces = new Map<number, SpaceId>();
 
   /** The records about the spaces come before all others. */
@@ -46,6 +49,9 @@ export class BackupContents {
     if (isLedgerKey(key)) return ifReadable((): unknown => JSON.parse(text)) !== undefined;
     const row = ifReadable(() => decodeRows(`[${text}]`))?.[0]?.[1];
     if (row !== undefined && tableOf(key) === FILE_TABLE) this.#addFile(space, row);
+    if (tableOf(key) === IMPORT_TABLE && isUnfinished(importMarkOf({ row: () => row }))) {
+      this.importing.push(space);
+    }
     return row !== undefined;
   }
 

@@ -7,6 +7,7 @@
  * and the server that starts with it founds a new one. Clients notice the new cluster id. They load
  * all committed rows again, and send again every update that the backup lacks.
  */
+import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import type { Writable } from 'node:stream';
@@ -29,10 +30,12 @@ import { hasState } from '../store/lmdb/lmdb-environment.js';
 import { endedCleanly } from '../store/lmdb/running-note.js';
 import { openLmdbStore, partitionsIn, StateFile } from '../store/lmdb/state-file.js';
 import { salvageFile, type SalvagedFile, type SalvagedGroup } from '../store/lmdb/state-salvage.js';
+import { encodeRecords } from '../store/records/state-chunks.js';
 import {
   backupBytes, backupName, BackupReader, saveBackup,
   type BackupInput, type BackupReport, type Progress, type SavedBackup, type SaveOptions,
 } from './backup-file.js';
+import type { EmptiedTables } from './emptied-tables.js';
 import { mergeStates, type Merged } from './merged-state.js';
 import type { PastWanted } from './past-state.js';
 
@@ -344,6 +347,11 @@ const newestIn = ([first, ...others]: readonly StateStore[]): Pick<StateStore, '
   },
 });
 
+export interface Restoring {
+  readonly mode?: RecoveryMode | undefined;
+  readonly emptied?: EmptiedTables | undefined;
+}
+
 /**
  * Restores a backup into a directory that has no state. The other nodes of the new cluster start
  * with empty directories, and get their state from this one. If root runs the restore, the files
@@ -351,7 +359,7 @@ const newestIn = ([first, ...others]: readonly StateStore[]): Pick<StateStore, '
  * `data-in-use`, `bad-snapshot`, `backup-failed`.
  */
 export async function restoreData(
-  from: BackupInput, data: string, progress?: Progress, mode?: RecoveryMode,
+  from: BackupInput, data: string, progress?: Progress, restoring: Restoring = {},
 ): Promise<BackupReport> {
   const backup = await BackupReader.open(from, progress);
   try {
@@ -368,7 +376,7 @@ export async function restoreData(
       // Remove what a killed restore left behind.
       clear();
       mustHaveRoom(data, backup.fileBytes ?? 0);
-      const report = await fill(folder, backup, mode);
+      const report = await fill(folder, backup, restoring);
       // Remove the notes about the app and the cluster of the earlier data, which the operator has
       // moved away.
       belongToNobody(data);
@@ -435,7 +443,7 @@ async function writeAccepted(
   const backup = await BackupReader.open({ name: data, bytes }, progress);
   try {
     clear();
-    await keepFiles((await fill(folder, backup, mode)).files);
+    await keepFiles((await fill(folder, backup, { mode })).files);
     const parts = fs.readdirSync(folder).map((name) => join(folder, name));
     give(ownerOf(data), [join(data, 'lock'), folder, ...parts]);
     renameOver(folder, acceptedIn(data));
@@ -464,7 +472,7 @@ export function give({ uid, gid }: fs.Stats, paths: readonly string[]): void {
 }
 
 async function fill(
-  folder: string, backup: BackupReader, mode: RecoveryMode | undefined,
+  folder: string, backup: BackupReader, { mode, emptied }: Restoring,
 ): Promise<BackupReport> {
   const store = openLmdbStore({ path: folder });
   try {
@@ -478,10 +486,15 @@ async function fill(
       store.importState(head, (found, error) =>
         (found === undefined ? reject(error ?? new Error('no import')) : resolve(found)));
     });
-    for await (const { bytes } of backup.chunks()) await told((done) => taking.write(bytes, done));
-    const report = backup.report();
-    await told((done) => taking.finish(report.digest, done));
-    return report;
+    const written = createHash('sha256');
+    for await (const chunk of backup.chunks()) {
+      const bytes = emptied === undefined
+        ? chunk.bytes : encodeRecords(emptied.rewrite(chunk.records));
+      written.update(bytes);
+      await told((done) => taking.write(bytes, done));
+    }
+    await told((done) => taking.finish(written.digest('hex'), done));
+    return backup.report();
   } finally {
     await new Promise<void>((done) => store.close(done));
   }

@@ -65,6 +65,8 @@ export interface BackupReport extends BackupHead {
   readonly files: readonly BackedUpFile[];
   /** The spaces with records that cannot be decoded. They were damaged before the backup. */
   readonly damaged: readonly string[];
+  /** The spaces that an unfinished import keeps closed. */
+  readonly importing: readonly string[];
 }
 
 export interface SavedBackup {
@@ -302,6 +304,7 @@ export class BackupReader {
     return {
       ...this.head, records: this.#records, spaces: this.#spaces, bytes: this.#bytes,
       digest: this.#digest, files: this.#contents.files, damaged: [...this.#contents.damaged],
+      importing: this.#contents.importing,
     };
   }
 

@@ -10,7 +10,7 @@ import { backupSource, type BackupNode, type BackupSource } from './backup-sourc
 import { mergeStates, type Merged } from './merged-state.js';
 import type { PastWanted } from './past-state.js';
 import {
-  listSpaces, readPart, type Lines, type SpaceFigures, type SpacePart,
+  listSpaces, readPart, type Lines, type Listed, type SpaceFigures, type SpacePart,
 } from './space-figures.js';
 import { MapRows } from '../cluster/placement/map-app.js';
 import { MAP_SPACE } from '../cluster/placement/map-space.js';
@@ -110,24 +110,26 @@ export class ClusterData {
    * The figures of all spaces. Errors: `store-damaged`, `server-starting`, `node-unreachable`,
    * `no-leader` if a partition has no leader and this node has no copy of it.
    */
-  listSpaces(zero: () => Promise<StateExport>): Promise<readonly SpaceFigures[]> {
-    return this.#betweenRegroupings(async () => this.#listSpaces(await zero()));
+  listSpaces(
+    zero: () => Promise<StateExport>, listed: Listed = 'all',
+  ): Promise<readonly SpaceFigures[]> {
+    return this.#betweenRegroupings(async () => this.#listSpaces(await zero(), listed));
   }
 
-  async #listSpaces(zero: StateExport): Promise<readonly SpaceFigures[]> {
+  async #listSpaces(zero: StateExport, listed: Listed): Promise<readonly SpaceFigures[]> {
     const { name, node } = this.#parts;
     // The sources of a regrouping have old copies for a while.
     const ownedBy = (groups: readonly number[], all: readonly SpaceFigures[]): SpaceFigures[] =>
       all.filter(({ space }) => space !== MAP_SPACE && groups.includes(this.#groupOf(space)));
-    const figures = ownedBy([0], await listSpaces(zero));
+    const figures = ownedBy([0], await listSpaces(zero, listed));
     const places = new Map<string, number[]>();
     for (const group of node.allGroups) {
       const place = this.#placeOf(group);
       places.set(place, [...places.get(place) ?? [], group]);
     }
     const lists = await Promise.all([...places].map(async ([place, groups]) => {
-      if (place === name) return ownedBy(groups, await this.#figuresOf(groups));
-      const [source] = await node.reads.open(place, { what: 'figures', groups });
+      if (place === name) return ownedBy(groups, await this.#figuresOf(groups, listed));
+      const [source] = await node.reads.open(place, { what: 'figures', groups, listed });
       const chunks: Uint8Array[] = [];
       if (source !== undefined) for await (const chunk of bytesOf(source)) chunks.push(chunk);
       const lines = Buffer.concat(chunks).toString().split('\n').filter((line) => line !== '');
@@ -189,7 +191,7 @@ export class ClusterData {
     switch (question.what) {
       case 'states': return this.#open(question.groups, question.withPast);
       case 'figures': {
-        const figures = await this.#figuresOf(question.groups);
+        const figures = await this.#figuresOf(question.groups, question.listed);
         return [textSource(figures.map((one) => `${JSON.stringify(one)}\n`))];
       }
       case 'space': {
@@ -249,12 +251,12 @@ export class ClusterData {
     }
   }
 
-  async #figuresOf(groups: readonly number[]): Promise<readonly SpaceFigures[]> {
+  async #figuresOf(groups: readonly number[], listed?: Listed): Promise<readonly SpaceFigures[]> {
     const snapshots = await this.#parts.states.exportAll(groups);
     try {
       const all: SpaceFigures[] = [];
       for (const [at, snapshot] of snapshots.entries()) {
-        for (const figures of await listSpaces(snapshot)) {
+        for (const figures of await listSpaces(snapshot, listed)) {
           // The asking node cannot tell an old copy from the present one if it gets both.
           const owner = this.#groupOf(figures.space);
           if (owner === groups[at] || !groups.includes(owner)) all.push(figures);

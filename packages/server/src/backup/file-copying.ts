@@ -3,7 +3,7 @@
  * upload has a place of its own. So a copy skips what its target has already, and one that was cut
  * goes on where it ended. Each piece that is read is checked against the id of its file.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import {
   HASH_BYTES, hashOfChunk, hashOfList, OxbowError, type Piece, type SpaceId,
 } from '@oxbow/sdk/internal';
@@ -58,6 +58,27 @@ export function copyFiles<F extends PlacedFile>(
     }
     return own === undefined || lacking.length > 0 ? 'copied' : 'kept';
   });
+}
+
+/**
+ * Reads all of a file in `store` through `read`, and replaces each missing or damaged piece for
+ * which the originals have the right bytes. Errors: `file-missing`, and those of store and sources.
+ */
+export async function checkFile(
+  file: PlacedFile, store: ChunkStore, read: PieceSource, originals: readonly PieceSource[],
+): Promise<'kept' | 'copied'> {
+  let outcome: 'kept' | 'copied' = 'kept';
+  async function check(piece: Piece, wanted: string): Promise<Uint8Array> {
+    const present = await rightPiece([read], file, piece, wanted);
+    if (present !== undefined) return present;
+    const original = await mustRead(originals, file, piece, wanted);
+    await changed((done) => store.put(file, piece, original, done));
+    outcome = 'copied';
+    return mustRead([read], file, piece, wanted);
+  }
+  const list = await check('list', hashOfList(file.id));
+  for (const chunk of chunksOf(list)) await check(chunk, hashOfChunk(list, chunk));
+  return outcome;
 }
 
 /** The chunks of a file in order. Errors: `file-missing`, and those of the sources. */
@@ -139,11 +160,11 @@ async function mustRead<F>(
 }
 
 async function rightPiece<F>(
-  from: readonly PieceSource<F>[], file: F, piece: Piece, hash: string,
+  from: readonly PieceSource<F>[], file: F, piece: Piece, wanted: string,
 ): Promise<Uint8Array | undefined> {
   for (const source of from) {
     const bytes = await source(file, piece);
-    if (bytes && createHash('sha256').update(bytes).digest('hex') === hash) return bytes;
+    if (bytes && hash('sha256', bytes) === wanted) return bytes;
   }
   return undefined;
 }

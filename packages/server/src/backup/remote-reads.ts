@@ -11,7 +11,7 @@
  * | the rest | `cursor` and data |
  */
 import { OxbowError, type SpaceId } from '@oxbow/sdk/internal';
-import type { SpacePart } from './space-figures.js';
+import type { Listed, SpacePart } from './space-figures.js';
 import type {
   StateChunk, StateExport, StateHead,
 } from '../snapshots/state-transfer.js';
@@ -32,7 +32,7 @@ export type ReadQuestion =
     readonly what: 'states'; readonly groups: readonly WantedState[]; readonly withPast: boolean;
   }
   /** `SpaceFigures` of all spaces in these groups, each as a line of JSON. */
-  | { readonly what: 'figures'; readonly groups: readonly number[] }
+  | { readonly what: 'figures'; readonly groups: readonly number[]; readonly listed?: Listed }
   /** A part of one space. There is no source if the space is unknown. */
   | { readonly what: 'space'; readonly space: SpaceId; readonly part: SpacePart };
 

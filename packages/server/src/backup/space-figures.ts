@@ -1,8 +1,8 @@
 /** Counts the rows and bytes of each space, for operators. */
 import {
-  decodeRows, decodeStoredRows, encodeRow, isAboutForm, type SpaceId,
+  decodeRows, decodeStoredRows, encodeRow, isAboutForm, type Row, type SpaceId,
 } from '@oxbow/sdk/internal';
-import { IMPORT_TABLE } from '../space/import-mark.js';
+import { IMPORT_TABLE, importMarkOf, isUnfinished } from '../space/store/import-mark.js';
 import { mustHaveEnded, SpaceLines } from '../space/import/row-line.js';
 import { SERVER_REPLICA } from '../space/running/migrate.js';
 import type { RowBatch, StateStore, StoredSpace } from '../space/store/state-store.js';
@@ -11,8 +11,8 @@ import { readChunk } from './backup-file.js';
 import { commitLines } from './commit-lines.js';
 import { decodeRecords, type TravellingRecord } from '../store/records/state-chunks.js';
 import {
-  isEntryKey, isLedgerKey, isRowKey, isSpaceKey, isTransactionKey, ledgerKey, spaceNumberOf,
-  spaceOf, tableOf,
+  isEntryKey, isLedgerKey, isRowKey, isSpaceKey, isTransactionKey, ledgerKey, rowKey, SPACES,
+  spaceNumberOf, spaceOf, startOf, tableOf,
 } from '../store/records/store-keys.js';
 import { readSpaceRecord, textOf } from '../store/records/store-records.js';
 
@@ -27,7 +27,15 @@ export interface SpaceFigures {
   readonly replicas: number;
   /** The time of the last commit, in ISO 8601. */
   readonly changedAt: string;
+  /** Set while an import keeps the space closed. */
+  readonly isImporting?: true;
 }
+
+/**
+ * `importing` is quick even in a large state, because it reads only enough to find the spaces with
+ * `isImporting`. Other spaces may be missing then, and the counts are incomplete.
+ */
+export type Listed = 'all' | 'importing';
 
 export interface SpaceDetails extends SpaceFigures {
   readonly commits: number;
@@ -46,17 +54,43 @@ type Counted = { -readonly [Name in keyof SpaceFigures]: SpaceFigures[Name] } & 
  * about the spaces come before their rows. A deleted space is left out until somebody writes to it
  * again. Errors: `store-damaged`.
  */
-export async function listSpaces(snapshot: StateExport): Promise<readonly SpaceFigures[]> {
+export async function listSpaces(
+  snapshot: StateExport, listed: Listed = 'all',
+): Promise<readonly SpaceFigures[]> {
   async function* chunks(): AsyncGenerator<Records> {
     let cursor: Uint8Array | undefined;
     do {
-      const chunk = await readChunk(snapshot, cursor);
+      const isSkipping = listed === 'importing' && cursor !== undefined && !isBeforeLedgers(cursor);
+      const chunk = await readChunk(snapshot, cursor, isSkipping ? SKIPPING_BYTES : undefined);
       yield { records: decodeRecords(chunk.bytes, undefined) };
-      cursor = chunk.next;
+      cursor = listed === 'all' ? chunk.next : chunk.next && towardsMark(Buffer.from(chunk.next));
     } while (cursor !== undefined);
   }
   return figuresIn(chunks()).finally(() => snapshot.close());
 }
+
+/** Enough for the marks of many small spaces, and little of a large one. */
+const SKIPPING_BYTES = 32 * 1024;
+
+const isBeforeLedgers = (key: Uint8Array): boolean => Buffer.compare(key, SPACES.end) < 0;
+
+/** Moves a cursor past the records that lie before the next space or mark of an import. */
+function towardsMark(cursor: Buffer): Buffer | undefined {
+  if (isBeforeLedgers(cursor)) return cursor;
+  if (!isRowKey(cursor)) return cursor.compare(startOf('row')) < 0 ? startOf('row') : undefined;
+  const number = spaceNumberOf(cursor);
+  const beforeMark = rowKey(number, IMPORT_TABLE, '');
+  return cursor.compare(beforeMark) < 0 ? beforeMark : rowKey(number + 1, IMPORT_TABLE, '');
+}
+
+/** Takes the text of a record in `IMPORT_TABLE`. */
+export const isUnfinishedIn = (text: string): boolean =>
+  decodeRows(`[${text}]`).some(([, row]) => isUnfinishedRow(row));
+
+const isUnfinishedRow = (row: Row): boolean => isUnfinished(importMarkOf({ row: () => row }));
+
+const isBeingImported = ({ rows }: StoredSpace): boolean =>
+  rows.some(({ table, row }) => table === IMPORT_TABLE && isUnfinishedRow(row));
 
 interface Records {
   readonly records: readonly TravellingRecord[];
@@ -68,7 +102,8 @@ export async function figuresIn(chunks: AsyncIterable<Records>): Promise<readonl
   for await (const { records } of chunks) {
     for (const { key, value } of records) count(spaces, key, value);
   }
-  const present = [...spaces.values()].filter(({ wasDeleted, rows }) => !wasDeleted || rows > 0);
+  const present = [...spaces.values()]
+    .filter(({ wasDeleted, rows, isImporting }) => !wasDeleted || rows > 0 || isImporting);
   return present.map(({ wasDeleted: _, ...figures }) => figures);
 }
 
@@ -93,6 +128,8 @@ function count(spaces: Map<number, Counted>, key: Buffer, value: Buffer): void {
   else if (isRowKey(key) && isOfApp(tableOf(key))) {
     space.rows += 1;
     space.bytes += value.length;
+  } else if (isRowKey(key) && tableOf(key) === IMPORT_TABLE && isUnfinishedIn(textOf(value))) {
+    space.isImporting = true;
   }
 }
 
@@ -105,7 +142,8 @@ export function readSpace(
   return new Promise((resolve, reject) => {
     store.load(space, (stored, error) => {
       if (error !== undefined) return reject(error);
-      const isGone = stored?.deleted !== undefined && rowsOf(stored).length === 0;
+      const isGone = stored?.deleted !== undefined && rowsOf(stored).length === 0 &&
+        !isBeingImported(stored);
       resolve(isGone ? undefined : stored);
     });
   });
@@ -179,6 +217,7 @@ export function detailsOf(space: SpaceId, stored: StoredSpace): SpaceDetails {
     replicas: ledger.filter(({ replica }) => replica !== SERVER_REPLICA).length,
     changedAt: new Date(head.at).toISOString(),
     commits: head.csn, keptCommits: entries.length, tables,
+    ...(isBeingImported(stored) && { isImporting: true }),
   };
 }
 

@@ -3,8 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Command, OptionValues } from 'commander';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
+import { loadCommands } from './commands.js';
 import { main, oxbowCommand } from './main.js';
 import { startServer } from './testing/server-process.js';
+
+const commands = await loadCommands();
 
 afterEach(() => {
   vi.unstubAllEnvs();
@@ -24,7 +27,7 @@ function set(variables: Variables): void {
 /** The flags that the command would run with. */
 function flagsOf(line: string, variables: Variables): OptionValues {
   set(variables);
-  const root = oxbowCommand();
+  const root = oxbowCommand(commands);
   let flags: OptionValues = {};
   for (const command of allOf(root)) command.exitOverride().action(() => void (flags = command.opts()));
   root.parse(line.split(' '), { from: 'user' });
@@ -42,8 +45,12 @@ async function complaintOf(line: string, variables: Variables): Promise<string> 
 
 const SERVE = 'serve --app a.js --data d';
 
+test('each command can be loaded alone under its own name', async () => {
+  for (const make of commands) expect(await loadCommands(make().name())).toEqual([make]);
+});
+
 test('every flag of every command has a variable, and the help names it', () => {
-  for (const command of allOf(oxbowCommand()).slice(1)) {
+  for (const command of allOf(oxbowCommand(commands)).slice(1)) {
     for (const { envVar } of command.options) {
       expect(envVar).toMatch(/^OXBOW_[A-Z0-9_]+$/);
       expect(command.helpInformation()).toContain(envVar);

@@ -12,6 +12,7 @@ import { Command, Option } from 'commander';
 import {
   errorMessage, isSpaceId, OxbowError, type FileId, type SpaceId,
 } from '@oxbow/sdk/internal';
+import { importingAmong, importingText } from '../admin/import-doctor.js';
 import type { NodeErased, CommandResult, SpaceCommand } from '../cluster/command.js';
 import { withStoppedStore } from '../backup/backup-data.js';
 import { commitLines } from '../backup/commit-lines.js';
@@ -34,7 +35,8 @@ import { importFiles } from './files/import-files.js';
 import { filesOf } from './files/sources.js';
 import { folderOption, withStore, withStoreOptions, type StoreFlags } from './files/store-flags.js';
 import { withCount } from './import/counted-lines.js';
-import { giveThrough, importFile, type ImportFlags } from './import/import-file.js';
+import { abandonImports, giveThrough, importFile, type ImportFlags } from './import/import-file.js';
+import { omittedText } from './import/omissions.js';
 import { withDatabaseOptions } from './asking/database-flags.js';
 import { AT_FLAG, AT_HELP, readMoment } from './moment.js';
 import { rewind } from './rewind.js';
@@ -53,7 +55,7 @@ interface SpaceFlags extends StoreFlags, PlaceFlags, LogFilter {
   readonly yes?: boolean;
 }
 
-interface SpaceImportFlags extends SpaceFlags, Omit<ImportFlags, 'space' | 'appVersion'> {
+interface SpaceImportFlags extends SpaceFlags, Omit<ImportFlags, 'space' | 'appVersion' | 'files'> {
   readonly space?: string;
   readonly appVersion?: string;
 }
@@ -101,9 +103,14 @@ export function spaceCommand(): Command {
     .option('--dry-run', 'checks the whole file against the server, and writes nothing')
     .option('--app-version <n>', 'the version of the app that wrote the rows (default: what the file says, or that of the server)')
     .addOption(new Option('--dates <as>', 'what texts like dates are, if neither the file nor a schema says it').choices(['dates', 'text']))
-    .option('--unchecked', 'takes the rows as they are, even if they break their schemas, `unique` or `references`')
+    .option('--unchecked', 'takes the rows as they are, even if they break their schemas or constraints')
     .option('--into-deleted', 'also fills spaces that an operator has deleted')
+    .option('--start-over', 'first deletes what an unfinished import has written into these spaces')
     .action((path: string, flags: SpaceImportFlags) => importSpaces(path, flags)));
+  command.addCommand(ofNode(new Command('abandon-imports'))
+    .description('Empties and opens all spaces that unfinished imports keep closed.')
+    .option('--yes', 'does not ask whether you are sure')
+    .action((flags: SpaceFlags) => abandon(flags)));
   command.addCommand(ofNode(new Command('rewind'))
     .description('Sets the rows of spaces back to a moment of the past. A second rewind can take that back.')
     .argument('<spaces...>', 'their names; `acme/*` stands for all that begin with acme/')
@@ -137,6 +144,8 @@ async function list(flags: SpaceFlags): Promise<void> {
   const spaces = await (backup === undefined ? figuresAt(placeOf(flags)) : listBackedUp(backup));
   if (flags.json === true) await print(linesOf(spaces));
   else say(table(HEADS, spaces.map(rowOf)));
+  const closed = importingAmong(spaces);
+  if (closed.length > 0 && flags.json !== true) say(`\n${importingText(closed)}`);
 }
 
 function backupIn({ backup, data, url, engine, at }: SpaceFlags): string | undefined {
@@ -150,9 +159,9 @@ function figuresAt(place: Place): Promise<readonly SpaceFigures[]> {
   return withStoppedStore(place.data, async ({ snapshot }) => listSpaces(await snapshot()));
 }
 
-async function figuresFrom(node: NodeFlags): Promise<readonly SpaceFigures[]> {
+async function figuresFrom(node: NodeFlags, query = ''): Promise<readonly SpaceFigures[]> {
   const chunks: Uint8Array[] = [];
-  const answer = await readNode(node, { path: '/cluster/spaces', waitMs: Infinity });
+  const answer = await readNode(node, { path: `/cluster/spaces${query}`, waitMs: Infinity });
   for await (const chunk of answer) chunks.push(chunk);
   const lines = Buffer.concat(chunks).toString().split('\n').filter((line) => line !== '');
   // reason: a node of the same version writes each line as `SpaceFigures`.
@@ -283,6 +292,10 @@ async function importSpaces(path: string, flags: SpaceImportFlags): Promise<void
       total.rows += rows;
       say(`'${space}': ${rows} rows ${imported}.`);
     }
+    for (const omitted of done.omitted) {
+      process.exitCode = EXIT_CAREFUL;
+      complain(`CAREFUL: ${omittedText(space, omitted)}`);
+    }
     if (namesFiles && files !== undefined && flags.dryRun !== true) {
       say(await importFiles(node, space, await filesNamedIn(lines), files));
     } else if (namesFiles && files === undefined && !wasThere) {
@@ -293,6 +306,16 @@ async function importSpaces(path: string, flags: SpaceImportFlags): Promise<void
   if (total.spaces === 0) say('The group has no spaces, so there is nothing to import.');
   if (total.spaces > 1) say(`In all, ${total.rows} rows ${imported} into ${total.filled} spaces.`);
   if (flags.dryRun === true) say('The file has no mistakes. Nothing was written, because this is a dry run.');
+}
+
+async function abandon(flags: SpaceFlags): Promise<void> {
+  const node = await runningNode(flags);
+  const spaces = importingAmong(await figuresFrom(node, '?importing')).map(mustName);
+  const [first] = spaces;
+  if (first === undefined) return say('No import is unfinished.');
+  await mustBeSure(`This deletes the rows that unfinished imports have written into ${spaces.length} spaces, such as '${first}'.`, first, flags);
+  await abandonImports(spaces, giveThrough(node));
+  say(`${spaces.length} spaces are empty and open again.`);
 }
 
 type RewindFlags = SpaceFlags & { readonly at: string; readonly withRights?: boolean };
@@ -491,6 +514,7 @@ function textOf(details: SpaceDetails): string {
     `'${space}': ${rows} rows, ${bytes} bytes. ${replicas} replicas have written to it.`,
     `Last change: ${changedAt}. Of ${commits} commits the newest ${keptCommits} are kept: ${keptBytes} bytes.`,
     ...leaderText(details),
+    ...(details.isImporting ? [importingText([space])] : []),
     '', table(['table', 'rows', 'bytes'], byTable),
   ].join('\n');
 }

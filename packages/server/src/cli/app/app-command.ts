@@ -8,7 +8,7 @@ import { restoreApp, type AppRestoreFlags } from './restore-app.js';
 export function appCommand(): Command {
   return new Command('app')
     .description('Backs up and restores an app that runs its own server, together with its own files.')
-    .addCommand(ofApp('backup', 'Saves the app, running or not, reads the backup back, and deletes the oldest ones.')
+    .addCommand(ofApp('backup', 'Saves the app, running or not, tries to restore the backup, and deletes the oldest ones.')
       .option('--backups-kept <n>', 'how many whole backups stay', '14')
       .option('--admin-token-file <file>', 'the admin token, which is needed while the app runs')
       .action((flags: AppBackupFlags) => backUpApp(flags)))
@@ -33,4 +33,5 @@ const ofApp = (name: string, description: string): Command => ofBackups(name, de
   .requiredOption('--folder <folder>', 'the app\'s folder, which has the data directory `sync` and the app\'s own files')
   .requiredOption('--identity <name>', 'an own file whose random content the app writes at its first start, and never changes')
   .option('--include <names...>', 'the other own files that belong into a backup')
-  .option('--hook <module>', 'a Node program that is run with `save FOLDER` in a backup, and with `prepare FOLDER` in a restore');
+  .option('--empty-tables <names...>', 'tables whose rows a restore leaves out, such as share links that may have been revoked since')
+  .option('--hook <module>', 'a Node program that is run with `save FOLDER` in a backup, and with `prepare FOLDER` in a restore or a trial of one');

@@ -14,8 +14,13 @@ import { errorMessage, OxbowError } from '@oxbow/sdk/internal';
 export const SYNC = 'sync';
 /** The running app writes the address of its admin routes into this file. */
 export const ADMIN_URL = 'admin-url';
-/** Exists while a restore replaces the other entries, which don't belong together meanwhile. */
+/**
+ * Exists while a restore replaces the other entries, which don't belong together meanwhile. It has
+ * the name of the folder into which the earlier data goes.
+ */
 export const RESTORE_MARK = 'restore-unfinished';
+/** A restore, or a trial of one, builds the restored data here. */
+export const STAGED = 'restoring';
 const LOCK = 'backup-lock';
 
 export interface AppFlags {
@@ -23,6 +28,7 @@ export interface AppFlags {
   readonly backups: string;
   readonly identity: string;
   readonly include?: readonly string[];
+  readonly emptyTables?: readonly string[];
   readonly hook?: string;
 }
 

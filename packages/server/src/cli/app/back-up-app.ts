@@ -1,6 +1,6 @@
 /**
  * `oxbow app backup` saves an app's rows, uploads and own files. A backup gets its name only once
- * it has been read back, and older ones are deleted only after that.
+ * it has been read back and restored on trial, and older ones are deleted only after that.
  */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -9,25 +9,34 @@ import { errorMessage, OxbowError } from '@oxbow/sdk/internal';
 import { backupData } from '../../backup/backup-data.js';
 import { saveBackup, type BackupReport, type SavedBackup } from '../../backup/backup-file.js';
 import type { PieceSource } from '../../backup/file-copying.js';
+import { isFirstHistory } from '../../space/ledger/history-ids.js';
 import { fetchBackup } from '../asking/fetch-backup.js';
 import { openFolder, pruneFiles, saveFiles } from '../files/backup-files.js';
 import { dataSources, nodeSource } from '../files/sources.js';
 import { BACKUP_STEPS, withProgress } from '../program/progress.js';
 import { complain, say } from '../program/terminal.js';
 import {
-  ADMIN_URL, checkFolders, ownFilesOf, refusal, RESTORE_MARK, runHook, SYNC, whileLocked,
+  ADMIN_URL, checkFolders, explained, ownFilesOf, refusal, RESTORE_MARK, runHook, SYNC, whileLocked,
   type AppFlags,
 } from './app-folder.js';
 import {
-  checkBackup, DAMAGED, FILES, identityIn, isNamedWhole, listBackups, ROWS, timeAsName,
-  writeChecksums,
+  checkBackup, FILES, hasFlaw, historyOf, identityIn, listBackups, ROWS, timeAsName,
+  writeChecksums, writeNextNumber, type CheckedBackup, type Flaw,
 } from './backup-folder.js';
+import { tryRestore } from './staging.js';
 
 export interface AppBackupFlags extends AppFlags {
   readonly backupsKept: string;
   readonly adminTokenFile?: string;
 }
 
+interface Saved {
+  readonly name: string;
+  readonly flaw: Flaw;
+  readonly history: string;
+}
+
+/** A backup has this name while it is written or deleted. */
 const UNFINISHED = 'unfinished';
 const EXIT_CAREFUL = 2;
 
@@ -44,16 +53,21 @@ export async function backUpApp(flags: AppBackupFlags): Promise<void> {
   await whileLocked(folder, async () => {
     if (isInterrupted()) throw refusal('A restore was interrupted. Finish it first.');
     if (listBackups(backups).length > 0 && backupsOfThisData(flags).length === 0) {
-      throw refusal(`The backups in '${backups}' were made of other data than '${folder}' has now. If the data ` +
-        'was lost, restore it. If you meant to start over, move those backups away.');
+      throw ofOtherData(flags);
     }
-    const name = await save(flags);
-    await deleteOldBackups(name, flags);
-    if (isNamedWhole(name)) return say(`Saved ${join(backups, name)}`);
+    const saved = await save(flags);
+    await deleteOldBackups(saved, flags);
+    const path = join(backups, saved.name);
+    if (saved.flaw === '') return say(`Saved ${path}`);
     process.exitCode = EXIT_CAREFUL;
-    complain(`CAREFUL: ${join(backups, name)} lacks what is listed above. No good backup was deleted.`);
+    const what = saved.flaw === '-damaged' ? 'lacks what is listed above' : 'is saved, but the trial of its restore has failed';
+    complain(`CAREFUL: ${path} ${what}. No good backup was deleted.`);
   });
 }
+
+const ofOtherData = ({ folder, backups }: AppFlags): OxbowError =>
+  refusal(`The backups in '${backups}' were made of other data than '${folder}' has now. If the data ` +
+    'was lost, restore it. If you meant to start over, move those backups away.');
 
 function backupsOfThisData({ folder, backups, identity }: AppFlags): string[] {
   const present = identityIn(folder, identity);
@@ -61,8 +75,24 @@ function backupsOfThisData({ folder, backups, identity }: AppFlags): string[] {
     .filter((name) => identityIn(join(backups, name), identity) === present);
 }
 
-/** Returns the name of the new backup. */
-async function save(flags: AppBackupFlags): Promise<string> {
+/** Returns the names of the readable backups with the app's identity, by their histories. */
+async function historiesOfThisData(flags: AppFlags): Promise<ReadonlyMap<string, string[]>> {
+  const histories = new Map<string, string[]>();
+  for (const name of backupsOfThisData(flags)) {
+    const history = await historyOf(join(flags.backups, name));
+    if (history !== undefined) histories.set(history, [...histories.get(history) ?? [], name]);
+  }
+  return histories;
+}
+
+/** The app keeps its identity if it loses only its data directory. */
+async function mustNotHaveStartedEmpty(history: string, flags: AppFlags): Promise<void> {
+  if (!isFirstHistory(history)) return;
+  const histories = await historiesOfThisData(flags);
+  if (histories.size > 0 && !histories.has(history)) throw ofOtherData(flags);
+}
+
+async function save(flags: AppBackupFlags): Promise<Saved> {
   const { backups } = flags;
   const ownFiles = ownFilesOf(flags);
   const unfinished = join(backups, UNFINISHED);
@@ -73,15 +103,30 @@ async function save(flags: AppBackupFlags): Promise<string> {
     ensureFolder(unfinished);
     // The rows come first, so that each of their authors has an account in the backup.
     const { rows, sources } = await saveRows(join(unfinished, ROWS), flags);
+    await mustNotHaveStartedEmpty(rows.cluster, flags);
     await saveFiles(rows.files, sources, openFolder(join(backups, FILES), { isMade: true }));
+    writeNextNumber(backups, UNFINISHED);
     await saveOwnFiles(unfinished, ownFiles, flags);
-    const { isWhole } = await checkBackup(backups, UNFINISHED, ownFiles);
-    const name = isWhole ? time : time + DAMAGED;
+    const flaw = await flawOf(await checkBackup(backups, UNFINISHED, ownFiles, sources), flags);
+    const name = time + flaw;
     renameOver(unfinished, join(backups, name));
     syncFolder(backups);
-    return name;
+    return { name, flaw, history: rows.cluster };
   } finally {
     removePath(unfinished);
+  }
+}
+
+/** A backup whose trial fails is kept, because the cause may be only the hook or the disk. */
+async function flawOf(checked: CheckedBackup, flags: AppFlags): Promise<Flaw> {
+  if (!checked.isWhole) return '-damaged';
+  try {
+    await tryRestore(UNFINISHED, checked, flags);
+    say('A trial restore has succeeded.');
+    return '';
+  } catch (error) {
+    complain(errorMessage(explained(error)));
+    return '-untested';
   }
 }
 
@@ -121,20 +166,33 @@ async function saveOwnFiles(
   syncFolder(backup);
 }
 
-/** A damaged backup replaces only other damaged ones. `latest` stays even if the clock is wrong. */
-async function deleteOldBackups(latest: string, flags: AppBackupFlags): Promise<void> {
+/**
+ * A backup replaces only those of its own history, because another one has work that it lacks. If
+ * it has a flaw, it replaces only those with the same flaw.
+ */
+async function deleteOldBackups(
+  { name: latest, flaw, history }: Saved, flags: AppBackupFlags,
+): Promise<void> {
   const { backups, backupsKept } = flags;
-  const others = backupsOfThisData(flags).filter((name) => name !== latest);
-  const old = others.filter((name) => !isNamedWhole(name));
-  if (isNamedWhole(latest)) {
-    const newestFirst = others.filter(isNamedWhole).reverse();
-    old.push(...newestFirst.slice(Number(backupsKept) - 1));
+  const histories = await historiesOfThisData(flags);
+  const others = histories.get(history)?.filter((name) => name !== latest) ?? [];
+  const newestGood = others.filter((name) => hasFlaw(name, '')).reverse().slice(0, Number(backupsKept) - 1);
+  const old = others.filter((name) => (flaw === '' ? !newestGood.includes(name) : hasFlaw(name, flaw)));
+  for (const name of old) {
+    // A folder that is half deleted must not have the name of a backup.
+    renameOver(join(backups, name), join(backups, UNFINISHED));
+    syncFolder(backups);
+    removePath(join(backups, UNFINISHED));
   }
-  for (const name of old) removePath(join(backups, name));
 
+  const kept = listBackups(backups);
+  const foreign = kept.filter((name) => name !== latest && !others.includes(name));
+  if (foreign.length > 0) {
+    say(`These backups are from before a restore, of other data or unreadable, so they stay until you delete them: ${foreign.join(', ')}`);
+  }
   try {
-    const kept = listBackups(backups).map((name) => join(backups, name, ROWS));
-    await pruneFiles(join(backups, FILES), kept);
+    const rows = kept.map((name) => join(backups, name, ROWS));
+    await pruneFiles(join(backups, FILES), rows.filter((file) => fs.existsSync(file)));
   } catch (cause) {
     throw refusal(`${latest} is saved, but unused uploads could not be deleted. ${errorMessage(cause)} ` +
       'If an older backup is damaged, delete its folder.');

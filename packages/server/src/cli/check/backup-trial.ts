@@ -9,6 +9,7 @@ import { BackupReader, type BackupInput, type Progress } from '../../backup/back
 import { hasFields, type LeftToSchema } from '../../space/running/left-to-schema.js';
 import { minVersionOf } from '../../space/running/migrate.js';
 import { ConstraintTrial } from './constraint-trial.js';
+import { FunctionTrial } from './function-trial.js';
 import { countOf, needsMinVersion, quoted, type Finding } from '../../releases/finding.js';
 import { StoredRows, tryRow, type Misfit, type StoredRow } from './row-trial.js';
 
@@ -39,6 +40,7 @@ async function tryRows(
 ): Promise<BackupTrial> {
   const rows = new StoredRows();
   const failures = new Failures();
+  const functions = new FunctionTrial(app);
   const misread = new Map<string, Finding>();
   const incomplete = new Map<string, Finding>();
   const otherTables = new Set<string>();
@@ -57,7 +59,9 @@ async function tryRows(
       }
       tried += 1;
       const trial = tryRow(app, shape, stored, next);
-      constraints.add(stored, trial.kind === 'fits' ? trial.migrated : undefined);
+      const migrated = trial.kind === 'fits' ? trial.migrated : undefined;
+      constraints.add(stored, migrated);
+      functions.add(stored, migrated);
       if (trial.kind !== 'fits') failures.add(stored, shape.key, trial);
       if (trial.kind !== 'fits' || trial.migrated === row) continue;
       converted += 1;
@@ -72,7 +76,8 @@ async function tryRows(
 
   const { takenAt, spaces, damaged, caution } = backup.report();
   const findings = [
-    ...failures.findings(), ...constraints.findings(), ...incomplete.values(), ...misread.values(),
+    ...failures.findings(), ...constraints.findings(), ...functions.findings(),
+    ...incomplete.values(), ...misread.values(),
   ];
   if (tried === 0) findings.push(untried('backup-empty', 'The backup has no rows in any table of this app.'));
   if (damaged.length > 0) findings.push(untried('backup-damaged', `The backup has damaged records in ${quoted(damaged)}.`));

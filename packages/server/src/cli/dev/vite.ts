@@ -17,6 +17,7 @@ import type { OxbowServer } from '../../host/server-options.js';
 import { DevServer, type DevServerOptions } from './dev-server.js';
 import type { Mistake } from '../loading/mistake.js';
 import { mustKnowOptions } from '@oxbow/sdk/internal';
+import { isWebSocketUpgrade } from '../../admin/websocket-upgrade.js';
 
 /**
  * The options of the Vite plugin. Most are those of `createServer`. Without `auth`, the token
@@ -110,6 +111,8 @@ export function oxbow(given: OxbowPluginOptions): OxbowPlugin {
         running = undefined;
         throw error;
       }
+      // Vite creates this server and passes on no options, but Node also reads this property.
+      if (httpServer) Object.assign(httpServer, { shouldUpgradeCallback: isWebSocketUpgrade });
       httpServer?.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
         if (request.url?.split('?')[0] === SYNC_PATH) dev.upgrade(request, socket, head);
       });

@@ -8,7 +8,7 @@ import { ensureFolder } from '@oxbow/sdk/internal/disk';
 import { errorMessage, OxbowError, type SpaceId } from '@oxbow/sdk/internal';
 import { give, ownerOf } from '../../backup/backup-data.js';
 import {
-  called, copyFiles, deleteFolders, forAllFiles, readFile, skippingUnreadable, sourceOf,
+  called, checkFile, copyFiles, deleteFolders, forAllFiles, skippingUnreadable, sourceOf,
   type FilesCopied, type PieceSource,
 } from '../../backup/file-copying.js';
 import type { BackedUpFile } from '../../backup/backup-contents.js';
@@ -23,6 +23,9 @@ import type { NamedFile } from './sources.js';
 
 const EXIT_CAREFUL = 2;
 
+/** A small file mostly waits for the disk, so a command writes several at once. */
+const targetFolder = (path: string): FolderStore => new FolderStore(path, { writers: 16 });
+
 /** Errors: `config-invalid`. */
 export function openFolder(path: string, { isMade }: { isMade: boolean }): FolderStore {
   if (path.includes('://')) {
@@ -31,7 +34,7 @@ export function openFolder(path: string, { isMade }: { isMade: boolean }): Folde
   try {
     if (isMade) ensureFolder(path);
     fs.opendirSync(path).closeSync();
-    return new FolderStore(path);
+    return targetFolder(path);
   } catch (cause) {
     throw new OxbowError('config-invalid', `Cannot use the folder '${path}' of --files: ${errorMessage(cause)}.`, { cause });
   }
@@ -54,7 +57,7 @@ export async function saveFiles(
 export async function restoreFiles(
   files: readonly BackedUpFile[], from: ChunkStore | undefined, to: string | ChunkStore,
 ): Promise<FilesDone> {
-  const store = typeof to === 'string' ? new FolderStore(filesIn(to)) : to;
+  const store = typeof to === 'string' ? targetFolder(filesIn(to)) : to;
   const { copied, kept, missing } = await copy(files, from ? [backupSource(from)] : [], store)
     .finally(() => typeof to === 'string' && handOver(to));
   return { missing, sentence: `Files: ${copied} restored, ${kept} were there already${tellMissing(missing)}.` };
@@ -72,7 +75,7 @@ const backupSource = (folder: ChunkStore): PieceSource => (file, piece) =>
 export async function gatherFiles(files: readonly BackedUpFile[], data: string): Promise<void> {
   const hasFiles = (number: number): boolean => fs.existsSync(filesIn(dataOfProcess(data, number)));
   if (!otherProcesses(data).some(hasFiles)) return;
-  const { missing } = await copy(files, dataSources(data), new FolderStore(filesIn(data)))
+  const { missing } = await copy(files, dataSources(data), targetFolder(filesIn(data)))
     .finally(() => handOver(data));
   tellMissing(missing);
 }
@@ -88,18 +91,24 @@ function handOver(data: string): void {
 export const checkRows = (backup: BackupInput): Promise<BackupReport> =>
   withProgress({ waiting: 'Checking' }, (progress) => verifyBackup(backup, progress));
 
+/** Repairs the damaged files that are whole in one of the `originals`. */
 export async function verifyFiles(
-  files: readonly BackedUpFile[], folder: ChunkStore,
+  files: readonly BackedUpFile[], folder: ChunkStore, originals: readonly PieceSource[] = [],
 ): Promise<FilesDone> {
   let bytes = 0;
-  const { kept, missing } = await withProgress({ waiting: 'Checking files' }, (progress) =>
-    forAllFiles(files.filter(({ isLost }) => !isLost), async (file) => {
-      for await (const { length } of readFile(file, [backupSource(folder)])) progress('reading', bytes += length);
-      return 'kept';
-    }));
-  const tail = tellMissing(missing);
-  if (missing.length > 0) complain('Delete the folders of these files. The next backup copies them again.');
-  return { missing, sentence: `Files: ${kept} are whole${tail}.` };
+  const { kept, copied, missing } = await withProgress({ waiting: 'Checking files' }, (progress) => {
+    const read: PieceSource = async (file, piece) => {
+      const found = await backupSource(folder)(file, piece);
+      progress('reading', bytes += found?.length ?? 0);
+      return found;
+    };
+    const stored = files.filter(({ isLost }) => !isLost);
+    // Errors are counted for each file, because no number of failed repairs may cost the backup.
+    return forAllFiles(stored, (file) =>
+      checkFile(file, folder, read, originals.map(skippingUnreadable)));
+  });
+  if (copied > 0) complain(`Damaged files among the backups that were copied again: ${copied}. Check that disk.`);
+  return { missing, sentence: `Files: ${kept + copied} are whole${tellMissing(missing)}.` };
 }
 
 /**

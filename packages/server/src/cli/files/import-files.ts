@@ -3,7 +3,7 @@
  * `oxbow space export --files` has filled. The steps are those of a device's upload, so the server
  * checks each piece, and a second run skips the files that are stored.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import * as fs from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import {
@@ -61,7 +61,7 @@ async function upload(node: NodeFlags, file: NamedFile, folder: string): Promise
 }
 
 async function hashFile(path: string): Promise<{ id: FileId; list: Buffer }> {
-  const sha256 = (bytes: Uint8Array): Buffer => createHash('sha256').update(bytes).digest();
+  const sha256 = (bytes: Uint8Array): Buffer => hash('sha256', bytes, 'buffer');
   const hashes: Buffer[] = [];
   let size = 0;
   for await (const chunk of chunksIn(path)) {

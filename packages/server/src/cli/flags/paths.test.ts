@@ -3,9 +3,12 @@ import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Command } from 'commander';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { loadCommands } from '../commands.js';
 import { folderOf } from '../files/store-flags.js';
 import { oxbowCommand } from '../main.js';
 import { pathOf } from './paths.js';
+
+const commands = await loadCommands();
 
 const folder = mkdtempSync(join(tmpdir(), 'oxbow-paths-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -14,7 +17,7 @@ const allOf = (command: Command): Command[] => [command, ...command.commands.fla
 
 /** The flags and the first argument that the command would run with. */
 function parsed(...words: string[]): Record<string, unknown> {
-  const root = oxbowCommand();
+  const root = oxbowCommand(commands);
   let found = {};
   for (const command of allOf(root)) {
     command.action((first: unknown) => void (found = { ...command.optsWithGlobals(), first }));

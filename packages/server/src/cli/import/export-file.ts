@@ -8,11 +8,12 @@ import {
   fileIdsIn, FORM_TABLE, formIn, IdsInTexts, invariant, OxbowError, type SpaceId,
 } from '@oxbow/sdk/internal';
 import type { NumberedLine } from '../../group/tasks/import-task.js';
-import { BadLine, badLine } from '../../space/import/bad-line.js';
+import { BadLine, badLine, quoted } from '../../space/import/bad-line.js';
 import {
   canonical, readExportLine, type ExportLine, type RowItem,
 } from '../../space/import/export-lines.js';
 import type { Origin } from '../../space/import/plain-rows.js';
+import { repeatedFieldIn } from '../../space/import/repeated-field.js';
 import type { MistakeList } from './mistake-list.js';
 import { sortable, type Extent, type Scratch, type ScratchList } from './scratch.js';
 
@@ -109,13 +110,14 @@ class FileReading {
     if (this.#isEnded) throw misplaced(number);
     if (line.kind === 'end') return this.#onEnd(line.sha256, number);
     const hashed = canonical(given);
+    const text = hashed.trimEnd();
+    if (text !== given) mustRepeatNoField(given, number);
     if (line.kind === 'head') {
       if (this.#lines > 1) throw misplaced(number);
       this.app = line.app;
       this.#checksum.update(hashed);
       return undefined;
     }
-    const text = hashed.trimEnd();
     if (this.app === undefined) return { space: this.#spaceOfPlain(line, number), text };
     this.#checksum.update(hashed);
     if (line.kind === 'space') this.#present = line.space;
@@ -156,6 +158,12 @@ class FileReading {
       throw new OxbowError('config-invalid', 'The file does not name its space. Give --space, or add `space` to each line.');
     }
   }
+}
+
+function mustRepeatNoField(line: string, number: number): void {
+  const name = repeatedFieldIn(line);
+  if (name === undefined) return;
+  throw badLine(number, `has the field ${quoted(name)} twice in one object. Remove one of them.`, 'repeated');
 }
 
 /** Returns each space once its items are in `copy`. */

@@ -46,14 +46,18 @@ export class MistakeList {
       .toSorted((a, b) => a.line - b.line).slice(0, EXAMPLES_MAX);
   }
 
+  get isEmpty(): boolean {
+    return this.#kinds.size === 0;
+  }
+
   /** Errors: `import-invalid`, or that of a whole space. */
-  mustBeEmpty(): void {
+  mustBeEmpty(ending = 'Nothing was written.'): void {
     const kinds = [...this.#kinds.values()].toSorted((a, b) => firstLineOf(a) - firstLineOf(b));
     if (kinds.length === 0) return;
     const parts = kinds.map((kind) => (kind.code === undefined ? ofLines(kind) : ofSpaces(kind)));
     if (this.#unlisted > 0) parts.push(`${this.#unlisted} more mistakes are of other kinds.`);
     const code = kinds.find((kind) => kind.code !== undefined)?.code ?? 'import-invalid';
-    throw new OxbowError(code, [...parts, 'Nothing was written.'].join('\n\n'));
+    throw new OxbowError(code, [...parts, ending].join('\n\n'));
   }
 }
 

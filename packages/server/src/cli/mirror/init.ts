@@ -45,7 +45,7 @@ export async function initText(wanted: readonly string[], flags: InitFlags): Pro
     tables: `// mirrored-tables.ts
 import { table } from '@oxbow/sdk';
 import { mirrored } from '@oxbow/sdk/mirror';
-import { z } from 'zod';
+import * as z from 'zod';
 
 export const outside = mirrored({
 ${tables.map(({ definition }) => definition).join('')}});`,

@@ -4,7 +4,7 @@
  * what each row claims, and the command compares the claims (cli/import/claim-sorter.ts).
  */
 import {
-  fieldText, hasValue, keyOfRow, OxbowError, prefixText, sha256, type KeyText, type Row,
+  fieldText, hasValue, keyOfRow, OxbowError, sha256, uniqueClaim, type KeyText, type Row,
   type TableConstraints, type TableShape,
 } from '@oxbow/sdk/internal';
 
@@ -40,10 +40,10 @@ export function constraintClaims(
   { shape: { name: table }, unique, references }: TableConstraints, row: Row, line: number,
 ): readonly Claim[] {
   const claims: Claim[] = [];
-  for (const { name: index, fields } of unique) {
-    if (!fields.every((field) => hasValue(row, field))) continue;
-    const value = short(prefixText(fields.map((field) => row[field])));
-    claims.push({ kind: 'unique', line, table, index, value });
+  for (const index of unique) {
+    const held = uniqueClaim(index, row);
+    if (held === undefined) continue;
+    claims.push({ kind: 'unique', line, table, index: index.name, value: short(held) });
   }
   for (const { field, target } of references) {
     if (!hasValue(row, field)) continue;

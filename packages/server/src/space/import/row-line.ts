@@ -8,7 +8,7 @@ import {
   FAILED_KEY, FIRST_FORM, FORM_TABLE, formAt, formOf, MIGRATION_TABLE, OxbowError, withTypes,
   type KeyText, type Row,
 } from '@oxbow/sdk/internal';
-import { IMPORT_TABLE, importMarkOf, SPACE_IMPORTING } from '../import-mark.js';
+import { IMPORT_TABLE, importMarkOf, SPACE_IMPORTING } from '../store/import-mark.js';
 import { FailureList } from '../running/failure-list.js';
 
 /** Takes the row of `IMPORT_TABLE`. Errors: `space-importing`. */

@@ -3,7 +3,7 @@
  * app's schemas and migrations, so it runs at the leader, under the watchdog for the app's code.
  */
 import {
-  FILE_TABLE, FORM_TABLE, formIn, migrateRow, MIGRATION_TABLE, OUTCOME_TABLE, OxbowError,
+  FILE_TABLE, FORM_TABLE, formIn, keyOfRow, migrateRow, MIGRATION_TABLE, OUTCOME_TABLE, OxbowError,
   PARTNER_TABLE, TRANSACTED_TABLE, type AppDefinition, type Row, type SpaceId, type TableShape,
 } from '@oxbow/sdk/internal';
 import { RECOVERED_TABLE } from '../ledger/recovered.js';
@@ -24,7 +24,7 @@ export interface RowRules extends PlainRules {
 }
 
 /** The server's own tables, whose names begin with a dot, as far as a group's file has them. */
-const OWN_TABLES: readonly string[] =
+export const OWN_TABLES: readonly string[] =
   [FORM_TABLE, MIGRATION_TABLE, OUTCOME_TABLE, OVERTAKEN_TABLE, TRANSACTED_TABLE];
 
 /** True for rows that make sense only on the server that the file comes from. */
@@ -37,6 +37,12 @@ export function isLeftOut({ table, key }: RowItem): boolean {
   return table === MIGRATION_TABLE && key === STARTS_KEY;
 }
 
+/**
+ * Why an import passes over a row of the app. After a release has removed a table or changed its
+ * key, the old rows stay stored, so an export has them.
+ */
+export type Omission = 'table-removed' | 'key-changed' | 'table-emptied';
+
 export class RowReader {
   readonly #space: SpaceId;
   readonly #rules: RowRules;
@@ -48,6 +54,15 @@ export class RowReader {
     this.#rules = rules;
     this.#app = app;
     this.#code = code;
+  }
+
+  /** In a file that somebody has written, such a row is a mistake instead. */
+  omissionOf({ table, key, row }: RowItem): Omission | undefined {
+    const { origin, isUnchecked } = this.#rules;
+    if (origin !== 'exported' || key !== undefined || table.startsWith('.')) return undefined;
+    const shape = this.#app.shapes.get(table);
+    if (shape === undefined) return 'table-removed';
+    return isUnchecked === true && !hasKey(shape, row) ? 'key-changed' : undefined;
   }
 
   /**
@@ -117,6 +132,16 @@ export class RowReader {
     if (ran.kind === 'done') return ran.result;
     // This ends the whole check, because each further line could hold up the group as long.
     throw new OxbowError('import-invalid', `Line ${number} has a row whose schema or migration ${wasStopped(ran)}`);
+  }
+}
+
+function hasKey(shape: TableShape, row: Row): boolean {
+  try {
+    keyOfRow(shape, row);
+    return true;
+  } catch (error) {
+    if (error instanceof OxbowError && error.code === 'bad-key') return false;
+    throw error;
   }
 }
 
