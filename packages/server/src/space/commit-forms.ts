@@ -1,7 +1,7 @@
 /** What a commit may contain, and how large it may be. */
 import {
-  copyCommit, encodeEffects, encodeEntry, invariant, limits as protocolLimits, MadeEntry, TRANSACT,
-  withoutArgsHash, type AppDefinition, type CommitEntry, type Parts, type Update,
+  copyCommit, encodeEffects, encodeEntry, invariant, limits as protocolLimits, MadeEntry, TOO_LARGE,
+  TRANSACT, withoutArgsHash, type AppDefinition, type CommitEntry, type Parts, type Update,
 } from '@oxbow/sdk/internal';
 import { BATCH_HEAD_CHARS } from '../log/limits.js';
 import { withKeyTime } from './ledger/call-keys.js';
@@ -24,7 +24,7 @@ const ELSEWHERE_HEAD_CHARS = 2 * 1024;
 /** Room for the rows with which another group stores an id of `transact`, and deletes old ones. */
 const ID_ROWS_CHARS = 8 * 1024;
 
-const TOO_LARGE = new Error('too large');
+const NO_FIT = new Error('too large');
 
 /** What an update does in other spaces, and what must be written if it is rejected instead. */
 interface Around {
@@ -49,11 +49,11 @@ export function fitting(
       chars += encodeEffects(effects).length + ELSEWHERE_HEAD_CHARS;
       if (update.name === TRANSACT) chars += ID_ROWS_CHARS;
     }
-    if (chars > protocolLimits.entryCharsMax) throw TOO_LARGE;
+    if (chars > protocolLimits.entryCharsMax) throw NO_FIT;
     return { entry, chars: length, isWhole: true };
   } catch {
     const rejection: Pick<CommitEntry, 'outcome' | 'effects'> = {
-      outcome: { kind: 'rejected', code: 'limit-exceeded' },
+      outcome: TOO_LARGE,
       effects: entry.csn === 1 ? birthEffects(app) : NO_EFFECTS,
     };
     const corrected = corrections.addTo(rejection, update, entry.user);

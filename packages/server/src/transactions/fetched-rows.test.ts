@@ -1,4 +1,4 @@
-import { ALL, defineApp, each, PRIMARY, table, Tables, type Reader } from '@oxbow/sdk/internal';
+import { ALL, defineApp, each, PRIMARY, runQuery, table, Tables, type Reader, type Shapes } from '@oxbow/sdk/internal';
 import { describe, expect, it } from 'vitest';
 import { FetchedRows, find } from './fetched-rows.js';
 import { seenApp } from './testing/seen-app.js';
@@ -13,8 +13,8 @@ function postsUpTo(count: number): Tables {
 }
 
 /** Reads again and again, until no rows are missing. Returns the result and the number of reads. */
-function readAll<T>(space: Reader, read: (rows: Reader) => T): { readonly result: T; readonly rounds: number } {
-  const rows = new FetchedRows();
+function readAll<T>(space: Reader, read: (rows: Reader) => T, app: Shapes = seenApp): { readonly result: T; readonly rounds: number } {
+  const rows = new FetchedRows(app);
   for (let rounds = 1; ; rounds++) {
     const result = read(rows);
     if (rows.missing.length === 0) return { result, rounds };
@@ -48,10 +48,29 @@ describe('rows that were fetched from another group', () => {
     space.apply(['a', 'b', 'c', 'd'].map((letter) => letter.repeat(300)).map((id) =>
       ({ table: 'post', key: id, row: { id, tags } })));
     for (const reverse of [false, true]) {
-      const { result, rounds } = readAll(space, (rows) => keysIn(rows, 'by', reverse));
+      const { result, rounds } = readAll(space, (rows) => keysIn(rows, 'by', reverse), app);
       expect(result).toEqual(keysIn(space, 'by', reverse));
       expect(rounds).toBeGreaterThan(2);
     }
+  });
+
+  it('give the same totals as the space itself', () => {
+    const totals = (rows: Reader) => runQuery(seenApp, rows, (tx) => {
+      const posts = tx.post.index('byKey');
+      return [posts.get('odd').count(), posts.reverse().skip(5_000).first()?.id, posts.groups()];
+    }).result;
+    expect(readAll(postsUpTo(9_000), totals).result).toEqual([4_500, keyOf(7_998), ['even', 'odd']]);
+  });
+
+  it('are in a range by their latest values, even if the range was fetched before', () => {
+    const rows = new FetchedRows(seenApp);
+    const space = postsUpTo(2);
+    keysIn(rows, 'byKey', false);
+    rows.add(find(space, rows.missing));
+    space.apply([{ table: 'post', key: 'new', row: { id: 'new', key: 'odd' } }]);
+    rows.row('post', 'new');
+    rows.add(find(space, rows.missing));
+    expect(keysIn(rows, 'byKey', false)).toEqual(keysIn(space, 'byKey', false));
   });
 
   it('say of a missing row that there is none', () => {
@@ -61,7 +80,7 @@ describe('rows that were fetched from another group', () => {
   });
 
   it('are fetched anew, all at once, when some have changed', () => {
-    const rows = new FetchedRows();
+    const rows = new FetchedRows(seenApp);
     const read = (): unknown => [rows.row('post', keyOf(0))?.['key'], keysIn(rows, 'byKey', false).length];
     read();
     rows.add(find(postsUpTo(1), rows.missing));

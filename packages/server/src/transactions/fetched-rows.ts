@@ -8,11 +8,13 @@
  *
  * The rows may have been fetched at different times, and so contradict each other. This does no
  * harm: before the update is committed, the leader of the space compares all rows that were read
- * with the present ones.
+ * with the present ones. That comparison covers the result of a total too, because scans and totals
+ * both read one table of the fetched rows.
  */
 import {
-  ALL, FORM_TABLE, Hits, isInRange, PRIMARY, type Effect, type IndexHit, type KeyText, type Range,
-  type RangeRead, type Reader, type Row,
+  ALL, FORM_TABLE, Hits, isEmptyRange, isInRange, PRIMARY, Tables, type Effect,
+  type IndexHit, type KeyText, type Range, type RangeRead, type Reader, type Row, type Shapes,
+  type Summand,
 } from '@oxbow/sdk/internal';
 import { rowBytes } from './row-bytes.js';
 
@@ -23,10 +25,9 @@ export type Want =
 /** If `reverse` is true, the mutation begins at the end of the range. */
 type WantedRange = RangeRead & { readonly reverse: boolean };
 
-/**
- * All rows in a range, by their index keys. The rows themselves are sent separately.
- */
+/** A range whose rows are all in the answer. */
 export interface FoundRange extends RangeRead {
+  /** The rows by their index keys. Only a home that still runs 0.11 reads this. */
   readonly hits: readonly (readonly [indexKey: KeyText, key: KeyText])[];
 }
 
@@ -46,13 +47,18 @@ const ROWS_MAX = 4_000;
 const BYTES_MAX = 512 * 1024;
 
 export class FetchedRows implements Reader {
-  readonly #rows = new Map<string, Row | null>();
-  readonly #ranges: FoundRange[] = [];
+  readonly #app: Shapes;
+  #rows: Tables;
+  /** The keys that were fetched, with or without a row. */
+  readonly #keys = new Set<string>();
+  readonly #ranges: RangeRead[] = [];
   /** Everything that the mutation has read in any of its runs, by its text. */
   readonly #wanted = new Map<string, Want>();
   #missing = new Map<string, Want>();
 
-  constructor() {
+  constructor(app: Shapes) {
+    this.#app = app;
+    this.#rows = new Tables(app);
     this.#miss({ ...FORM, reverse: false });
   }
 
@@ -71,44 +77,50 @@ export class FetchedRows implements Reader {
 
   /** Adds rows. The next run shows whether more are missing. */
   add({ rows, ranges }: FoundRows): void {
-    for (const { table, key, row } of rows) this.#rows.set(nameOf(table, key), row);
-    this.#ranges.push(...ranges);
+    for (const { table, key } of rows) {
+      this.#keys.add(nameOf(table, key));
+      // A loaded table sorts only those indexes that are read.
+      if (this.#rows.get(table) === undefined) this.#rows.load(table, []);
+    }
+    this.#rows.apply(rows);
+    for (const { table, index, from, to } of ranges) this.#ranges.push({ table, index, from, to });
     this.#missing.clear();
   }
 
   /** Drops all rows, because some have changed. Everything that was ever read is missing now. */
   forget(): void {
-    this.#rows.clear();
+    this.#rows = new Tables(this.#app);
+    this.#keys.clear();
     this.#ranges.length = 0;
     this.#missing = new Map(this.#wanted);
   }
 
   row(table: string, key: KeyText): Row | undefined {
-    const row = this.#rows.get(nameOf(table, key));
-    if (row === undefined) this.#miss({ table, key });
-    return row ?? undefined;
+    if (!this.#keys.has(nameOf(table, key))) this.#miss({ table, key });
+    return this.#rows.row(table, key);
   }
 
   scan(table: string, index: string, { from, to }: Range, reverse: boolean): Hits {
-    return new Steps(this.#hitsIn({ table, index, from, to, reverse }));
+    const rest = this.#restOf({ table, index, from, to, reverse });
+    if (rest === undefined) return this.#rows.scan(table, index, { from, to }, reverse);
+    let fetched: Range = { from, to: rest.from };
+    if (reverse) fetched = rest.to === undefined ? { from, to: from } : { from: rest.to, to };
+    const hits = this.#rows.scan(table, index, fetched, reverse);
+    return new PartlyFetched(hits, () => this.#miss(rest));
   }
 
-  /** Goes from one fetched range to the next. Stops where nothing was fetched. */
-  *#hitsIn({ table, index, from, to, reverse }: WantedRange): Generator<IndexHit, void, undefined> {
+  /** Goes from one fetched range to the next. Returns what is left where nothing was fetched. */
+  #restOf({ table, index, from, to, reverse }: WantedRange): WantedRange | undefined {
     const rest = { from, to };
-    while (rest.to === undefined || rest.from < rest.to) {
+    while (!isEmptyRange(rest)) {
       const next = this.#ranges.findLast((range) => range.table === table &&
         range.index === index && (reverse ? hasEnd(range, rest) : isInRange(range, rest.from)));
-      if (next === undefined) return this.#miss({ table, index, ...rest, reverse });
-      const hits = next.hits.filter(([indexKey]) => isInRange(rest, indexKey));
-      for (const [indexKey, key] of reverse ? hits.reverse() : hits) {
-        const row = this.#rows.get(nameOf(table, key)) ?? undefined;
-        if (row !== undefined) yield { indexKey, key, row };
-      }
+      if (next === undefined) return { table, index, ...rest, reverse };
       if (reverse) rest.to = next.from;
-      else if (next.to === undefined) return;
+      else if (next.to === undefined) break;
       else rest.from = next.to;
     }
+    return undefined;
   }
 
   #miss(want: Want): void {
@@ -169,16 +181,26 @@ const hasEnd = (range: Range, rest: Range): boolean =>
 /** Names of tables contain no zero char. */
 const nameOf = (table: string, key: KeyText): string => `${table}\u0000${key}`;
 
-class Steps extends Hits {
-  readonly #steps: Generator<IndexHit, void, undefined>;
+/** The start of a range. Whoever needs more than that has missed the rest. */
+class PartlyFetched extends Hits {
+  readonly #hits: Hits;
+  readonly #missRest: () => void;
 
-  constructor(steps: Generator<IndexHit, void, undefined>) {
+  constructor(hits: Hits, missRest: () => void) {
     super();
-    this.#steps = steps;
+    this.#hits = hits;
+    this.#missRest = missRest;
   }
 
-  override take(): IndexHit | undefined {
-    const step = this.#steps.next();
-    return step.done === true ? undefined : step.value;
+  take(): IndexHit | undefined {
+    const hit = this.#hits.take();
+    if (hit === undefined) this.#missRest();
+    return hit;
+  }
+
+  override summands(): readonly Summand[] {
+    this.#missRest();
+    // The result of this run doesn't count.
+    return [];
   }
 }

@@ -7,7 +7,7 @@
  * Lenders (lender.ts) confirm nothing, because their commits are written with that of the home.
  */
 import {
-  digestOf, invariant, updateKey, type Parts, type SpaceId, type UpdateId,
+  digestOf, invariant, joined, updateKey, type Parts, type SpaceId, type UpdateId,
 } from '@oxbow/sdk/internal';
 import { FetchedRows, formOf, FORM } from './fetched-rows.js';
 import type { HeldSpaces } from './held-spaces.js';
@@ -105,7 +105,7 @@ export class Home {
   /** Runs the mutation. If it has read everything that it needs, the other groups can vote. */
   #run(work: Work, beganMs: number): void {
     invariant(work.stage.kind !== 'deciding', 'a decided update does not run again');
-    const ran = callOf(work).run((space) => rowsOf(work, space), work.rejection);
+    const ran = callOf(work).run((space) => this.#rowsOf(work, space), work.rejection);
     if (ran === undefined) return this.#end(work);
     if (ran === 'opening') {
       work.stage = { kind: 'waiting', here: [] };
@@ -147,11 +147,18 @@ export class Home {
     work.stage = { kind: 'reading' };
     work.dueMs = now + repeatMs;
     for (const space of [...rows.keys()].sort()) {
-      const wants = rowsOf(work, space).missing;
+      const wants = this.#rowsOf(work, space).missing;
       if (wants.length === 0) continue;
       this.#around.send(space, { kind: 'read', transaction, space, app, wants, isFirm });
       if (isFirm) return;
     }
+  }
+
+  /** The rows that were fetched from a space of another group. */
+  #rowsOf({ rows }: Work, space: SpaceId): FetchedRows {
+    const known = rows.get(space) ?? new FetchedRows(this.#around.tables);
+    rows.set(space, known);
+    return known;
   }
 
   #isFirm({ refusals }: Work): boolean {
@@ -177,7 +184,7 @@ export class Home {
     work.stage = stage;
     work.dueMs = now + votesMs;
     for (const [space, part] of ran.elsewhere) {
-      const seen = seenIn(rowsOf(work, space), part);
+      const seen = seenIn(this.#rowsOf(work, space), part);
       this.#around.send(space, {
         kind: 'prepare', transaction, space, app, homeCsn: ran.csn, seen, effects: part.effects,
         ...ran.visitTo?.(space),
@@ -399,15 +406,6 @@ const callOf = ({ calls }: Work): Call => calls.at(-1) ?? calls[0];
 
 const workName = (home: SpaceId, id: UpdateId): string => `${home} ${updateKey(id)}`;
 
-/** The rows that were fetched from a space of another group. */
-function rowsOf({ rows }: Work, space: SpaceId): FetchedRows {
-  const known = rows.get(space);
-  if (known !== undefined) return known;
-  const fresh = new FetchedRows();
-  rows.set(space, fresh);
-  return fresh;
-}
-
 const isMissing = ({ rows }: Work): boolean =>
   [...rows.values()].some(({ missing }) => missing.length > 0);
 
@@ -418,6 +416,6 @@ const spacesOf = (parts: Parts): readonly SpaceId[] => Object.keys(parts) as Spa
 function seenIn(rows: FetchedRows, { reads }: Part): SeenRows {
   const keys = [...reads.keys].flatMap(([table, found]) =>
     [...found].map((key) => [table, key] as const));
-  const seen = { keys, ranges: [...reads.ranges, FORM] };
+  const seen = { keys, ranges: [...joined(reads.ranges), FORM] };
   return { ...seen, digest: digestOf(rows, seen) };
 }

@@ -12,6 +12,9 @@ import {
 } from '@oxbow/sdk/internal';
 import type { FoundRange, Want } from './fetched-rows.js';
 
+/** Whether an update has run. `forgotten`: one with its id may have, but nothing says which. */
+export type Proof = 'proved' | 'absent' | 'forgotten';
+
 /** One attempt to commit an update over spaces of several groups. */
 export interface TransactionId {
   /** The space in which the update was made. The leader of its group decides. */
@@ -75,6 +78,18 @@ export interface Sight {
   readonly replaced?: readonly ReplacedRow[] | undefined;
 }
 
+/** The committed rows that an update edits in one space, and what its author had of that space. */
+export interface EditedRows {
+  readonly rows: readonly Pick<Effect, 'table' | 'key'>[];
+  readonly history: string;
+  /** The number and the date of the author's last commit. */
+  readonly csn: number;
+  readonly at: number;
+  readonly replica: ReplicaId;
+  /** See `Update.at`. */
+  readonly madeAt: number;
+}
+
 /** What a space must know of an update that uses it and has another home. */
 export interface Visit {
   /** Shows whether the space was deleted after the update was made. */
@@ -89,6 +104,7 @@ export interface Visit {
   readonly buildsOn?: NamedRows['keys'] | undefined;
   /** Set if the update has blind puts there, which must erase no unseen write. */
   readonly sight?: Sight | undefined;
+  readonly editedRows?: EditedRows | undefined;
 }
 
 interface About {
@@ -146,6 +162,7 @@ export interface Rejection {
    * deleted after the update was made. `repeated`: the space has the id of this work of `transact`.
    * `too-late`: a recovered update would blindly overwrite rows of updates that had followed it.
    * `changed-meanwhile`: a `put` would erase a write that its author never saw.
+   * `row-not-inserted`: a restore may have lost an edited row, and another one has its key.
    *
    * `replaces-new-work` is the exception: the home runs the update again, and tells its author.
    */
@@ -154,7 +171,7 @@ export interface Rejection {
 
 const FINAL = [
   'full', 'full-of-ids', 'too-large', 'deleted', 'repeated', 'too-late', 'changed-meanwhile',
-  'replaces-new-work',
+  'row-not-inserted', 'replaces-new-work',
 ] as const;
 
 export const isFinal = (why: Refusal): why is Rejection['why'] => FINAL.some((one) => one === why);
@@ -189,11 +206,19 @@ export type OrderMessage = {
    * Answer only if the app's `access` lets these users read the space. The answer repeats them.
    */
   readonly readers?: readonly string[] | undefined;
+  /**
+   * Set if `id` has inserted a row that the update edits. Then the answer has a `proof`, and comes
+   * even if `id` has not run. It repeats this text, because it holds only for that update.
+   */
+  readonly edit?: string | undefined;
 } & (
   /** `at`: see `Predecessor.at`. */
   | { readonly kind: 'awaits'; readonly home: SpaceId; readonly at?: number | undefined }
   /** `provedAt`: the `at` of the question if `SpaceActor.provesRunUpTo` holds, or else null. */
-  | { readonly kind: 'settled'; readonly standing: Standing; readonly provedAt?: number | null }
+  | {
+    readonly kind: 'settled'; readonly standing: Standing; readonly provedAt?: number | null;
+    readonly proof?: Proof;
+  }
 );
 
 /** May the lost update `id` of `home` return, as far as `space` goes (recovery/replay-order.ts)? */

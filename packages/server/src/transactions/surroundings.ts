@@ -1,6 +1,6 @@
 /** What the code of transactions needs from the leader of its group. */
 import type {
-  CommitEntry, Effect, Execution, Reader, SpaceId, UpdateId,
+  CommitEntry, Effect, Execution, Reader, Shapes, SpaceId, UpdateId,
 } from '@oxbow/sdk/internal';
 import type { TransactionLimits } from './limits.js';
 import type { Committed, Prepared, TransactionRecord } from './log-records.js';
@@ -10,6 +10,8 @@ export interface Surroundings {
   readonly limits: TransactionLimits;
   /** The version of the app. */
   readonly app: number;
+  /** The tables and indexes of the app. */
+  readonly tables: Shapes;
   /** Returns a random number, at least 0 and below 1. */
   readonly random: () => number;
   /** Sends a message to the leader of the group that has the space `to`. It may get lost. */

@@ -7,6 +7,7 @@ import type { TransactionRecord } from './log-records.js';
 import type { CommitMessage } from './message.js';
 import { RandomGroups } from './testing/random-groups.js';
 import type { Counts } from './testing/random-groups.js';
+import { seenApp } from './testing/seen-app.js';
 import { TestRows } from './testing/test-rows.js';
 import { TestWorld } from './testing/test-world.js';
 import { Transactions } from './transactions.js';
@@ -104,7 +105,7 @@ function preparing(isToPropose = (): boolean => false) {
     throw new Error('not needed here');
   };
   const transactions = new Transactions({
-    limits: transactionLimits, app: 1, random: () => 0, timestamp: (least) => least + 1, isToPropose,
+    limits: transactionLimits, app: 1, tables: seenApp, random: () => 0, timestamp: (least) => least + 1, isToPropose,
     send: (_to, message) => said.push(message), propose: (record) => records.push(record), prove: unused,
     isOpen: unused, rowsOf: unused, whyNot: unused, completed: unused, nextCsn: unused,
     commitPart: unused,
@@ -160,7 +161,7 @@ describe('a space that executes nothing while a mutation runs elsewhere', () => 
       throw new Error('not needed here');
     };
     const transactions = new Transactions({
-      limits: transactionLimits, app: 1, send: (_to, message) => said.push(message),
+      limits: transactionLimits, app: 1, tables: seenApp, send: (_to, message) => said.push(message),
       rowsOf: () => rows.space(space).tables, random: unused, timestamp: unused, isToPropose: unused,
       propose: unused, prove: unused, isOpen: unused, whyNot: unused, completed: unused,
       nextCsn: unused, commitPart: unused,

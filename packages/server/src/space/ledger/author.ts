@@ -1,5 +1,5 @@
 /** Whom an update comes from, as a space sees it. */
-import type { Effect, Outcome, ReplicaId, SpaceId } from '@oxbow/sdk/internal';
+import type { EditedRow, Effect, Outcome, ReplicaId, SpaceId } from '@oxbow/sdk/internal';
 import type { CallKey } from './call-keys.js';
 import type { Ask, Right } from '../running/right.js';
 
@@ -23,6 +23,8 @@ export interface Author {
   readonly refusal?: Outcome;
   /** True if the update runs without a peer's update from whose rows it was made. */
   readonly isEarly?: boolean;
+  /** The edits whose inserts count as having run in other spaces (predecessors.ts). */
+  readonly provedEdits?: ReadonlySet<EditedRow>;
   /** Set for a recovered update that reads other spaces, if the operator holds new work. */
   readonly replay?: Replay | undefined;
   /** Set if the update is a call over HTTP, which no device keeps or waits for. */

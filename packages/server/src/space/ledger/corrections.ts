@@ -8,10 +8,11 @@
  * absence of a correction proves nothing.
  */
 import {
-  correctionKey, hasHash, limits, OUTCOME_TABLE, rowsMadeBy, standInKey, updateKey, wasMade,
-  wasMadeByStandIn, type EditedRow, type Effect, type Execution, type KeyText, type Reader,
+  checksum, correctionKey, hasHash, limits, OUTCOME_TABLE, rowsMadeBy, standInKey, updateKey,
+  wasMade, wasMadeByStandIn, type EditedRow, type Effect, type Execution, type KeyText, type Reader,
   type ReplicaId, type SpaceId, type Update, type UpdateId,
 } from '@oxbow/sdk/internal';
+import type { Proof } from '../../transactions/message.js';
 import type { Author } from './author.js';
 import type { Repeats } from './repeats.js';
 import { claimedId } from './unproved-ids.js';
@@ -20,6 +21,8 @@ import { claimedId } from './unproved-ids.js';
 interface Correction {
   /** The first ID of the update. */
   readonly inserter: UpdateId;
+  /** Its time. */
+  readonly insertedAt: number;
   readonly made: readonly number[];
 }
 
@@ -54,14 +57,14 @@ export class Corrections {
   }
 
   /**
-   * The rows in `edits` that their inserts may not have made. An insert of another space is a
-   * predecessor, so it has run already, and nobody has to hold that space to keep the answer true.
+   * The rows in `edits` that their inserts may not have made. An insert of another space counts
+   * only if it has run already, so nobody has to hold that space to keep the answer true.
    */
-  missedBy(
-    { edits }: Update, { rightTo }: Author, rowsOf: (space: SpaceId) => Reader | undefined,
-  ): Missed {
+  missedBy(update: Update, author: Author, rowsOf: (space: SpaceId) => Reader | undefined): Missed {
+    const { edits } = update;
     if (edits === undefined) return NOTHING;
-    const { space: home, rows, repeats } = this.#parts;
+    const { user, rightTo, provedEdits } = author;
+    const { space: home, rows } = this.#parts;
     const others = [...new Set(edits.map(({ space }) => space))]
       .filter((space) => space !== home && (rightTo?.(space) ?? 'none') !== 'none')
       .slice(0, OTHER_HOMES_MAX);
@@ -69,12 +72,21 @@ export class Corrections {
     const missing = others.filter((space) => readers.get(space) === undefined);
     if (missing.length > 0) return { missing };
     const isMadeInItsHome = (edit: EditedRow): boolean => {
-      if (edit.space === home) return repeats.hasReached(edit) && wasMade(edit, rows);
+      if (edit.space === home) return this.#hasRun(edit, update) && wasMadeFor(user, edit, rows);
       const reader = readers.get(edit.space);
-      return reader !== undefined && (wasMade(edit, reader) || wasMadeByStandIn(edit, reader));
+      if (reader === undefined) return false;
+      return (provedEdits?.has(edit) === true && wasMadeFor(user, edit, reader))
+        || wasMadeByStandIn(edit, reader);
     };
     const missed = edits.filter((edit) => !isMadeInItsHome(edit) && !wasMadeByStandIn(edit, rows));
     return { rows: missed.map(({ row }) => row) };
+  }
+
+  #hasRun(edit: EditedRow, update: Update): boolean {
+    // The ledger lets no update continue the numbers of a copy, unless a file has brought it.
+    const isInSequence = edit.replica === update.id.replica && edit.seq < update.id.seq
+      && update.formerly === undefined && update.rescued !== true;
+    return isInSequence || countsAsRun(this.#parts.repeats.proofOf(edit), edit, update);
   }
 
   /** Adds the correction of an update to its effects, and what it has made as a stand-in. */
@@ -101,7 +113,7 @@ export class Corrections {
   }
 
   #correctionOf(update: Update, user: string | null, result: Result): Effect | undefined {
-    const { id, formerly = id, inserts } = update;
+    const { id, formerly = id, at, inserts } = update;
     if (inserts === undefined) return undefined;
     const { space, rows, repeats, nextCsn } = this.#parts;
     const { outcome, steps } = result;
@@ -109,21 +121,40 @@ export class Corrections {
     const isAsShown =
       made.length === inserts.length && inserts.every((hash) => hasHash(made, hash));
     if (isAsShown) return undefined;
-    const inserter = claimedId(formerly);
+    const first = claimedId(formerly);
     // The first commit of a repeated update has said all that there is to say.
     const isRepeat = steps === undefined && outcome.kind !== 'rejected'
-      && repeats.hasReached(inserter);
-    if (isRepeat || (formerly !== id && repeats.isAnothers(inserter, user))) return undefined;
+      && repeats.hasReached(first);
+    if (isRepeat) return undefined;
+    const isBorrowed = formerly !== id && repeats.isAnothers(first, user);
+    const inserter = isBorrowed ? borrowedBy(user, first) : first;
     const key = correctionKey(updateKey(inserter));
     // A copy of a device may give one ID to two updates, and an edit could mean either of them.
     const { made: byCopy } = correctionIn(rows, key) ?? {};
     const correction: Correction = {
-      inserter, made: byCopy?.filter((hash) => hasHash(made, hash)) ?? made,
+      inserter, insertedAt: at, made: byCopy?.filter((hash) => hasHash(made, hash)) ?? made,
     };
     const row = { csn: nextCsn(), replica: id.replica, ...correction };
     return { table: OUTCOME_TABLE, key, row };
   }
 }
+
+/**
+ * A long queue pushes its own inserts out of the log, so a forgotten one counts as run, unless the
+ * edit has been through something that can lose an insert or give its ID to another update.
+ */
+export function countsAsRun(proof: Proof, { settled }: EditedRow, update: Update): boolean {
+  if (proof !== 'forgotten') return proof === 'proved';
+  return settled !== 'unsure' && update.formerly === undefined && update.rescued !== true;
+}
+
+/** A first ID of another user gets its correction under this one, where only `user` looks. */
+const borrowedBy = (user: string | null, { replica, seq }: UpdateId): UpdateId =>
+  // reason: the ID is only used to make a key. No replica has a space in its ID.
+  ({ replica: `${replica} ${checksum(JSON.stringify(user))}` as ReplicaId, seq });
+
+const wasMadeFor = (user: string | null, edit: EditedRow, rows: Pick<Reader, 'row'>): boolean =>
+  wasMade(edit, rows) && wasMade({ ...edit, ...borrowedBy(user, edit), needsProof: false }, rows);
 
 /** True for the effects that `addTo` adds. */
 export const isAboutInserts = ({ table, row }: Effect): boolean =>

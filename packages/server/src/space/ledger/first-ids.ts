@@ -37,7 +37,10 @@ type Remembered = {
   readonly user: string | null;
   /** For an undo, the tab that made it (`tabOf`). A summary names that of its last undo. */
   readonly tab?: string;
-  /** In a summary of undos, the last commit among those of all other tabs, or 0. */
+  /**
+   * In a summary of undos, the last commit among those of all other tabs, or 0. In a stored summary
+   * without `tab` and this field, the undo of every tab is in doubt.
+   */
   readonly othersCsn?: number;
   /** See `Identity.mark`. */
   readonly mark?: string;

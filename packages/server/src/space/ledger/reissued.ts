@@ -54,8 +54,8 @@ export class Reissued {
    */
   readonly #settled = new SettledById();
   /**
-   * Committed updates that never had another id. Few spaces need this list, so it is made when it
-   * is first needed.
+   * Committed updates that never had another id, and the others under `newIdKey`. Few spaces need
+   * this list, so it is made when it is first needed.
    */
   #originals: SettledById | undefined;
 
@@ -73,6 +73,7 @@ export class Reissued {
     const first = formerly ?? (rescued === true ? id : undefined);
     if (first !== undefined) this.#settled.put(updateKey(first), entry);
     else this.#originals?.put(updateKey(id), entry);
+    if (formerly !== undefined) this.#originals?.put(newIdKey(id), entry);
     for (const { identity, outcome } of verdictsOf(entry)) {
       this.#settled.put(followUpKey(identity), entry, outcome, identity.mark);
     }
@@ -95,6 +96,12 @@ export class Reissued {
   /** Like `has`, for an update that is committed under its first id. */
   hasOriginal(id: UpdateId, at: number): boolean {
     return this.#originalsOf(id).some((one) => one.at === at);
+  }
+
+  /** True if some update is known to have this id, as its first one or as a new one. */
+  knowsAnyWith(id: UpdateId): boolean {
+    return this.has(id) || this.#originalsOf(id).length > 0
+      || (this.#originals?.of(newIdKey(id)).length ?? 0) > 0;
   }
 
   /** The results of all updates with this first id whose users count. `at` is as in `has`. */
@@ -137,8 +144,9 @@ export class Reissued {
     if (this.#originals === undefined) {
       this.#originals = new SettledById();
       for (const entry of this.#config.present()) {
-        if (entry.body === undefined || entry.body.formerly !== undefined) continue;
-        this.#originals.put(updateKey(entry.id), entry);
+        const { id: committedAs, body } = entry;
+        if (body === undefined) continue;
+        this.#originals.put(body.formerly ? newIdKey(committedAs) : updateKey(committedAs), entry);
       }
     }
     return this.#originals.of(updateKey(id));
@@ -177,5 +185,7 @@ function settledBy(
 
 const told = ({ outcome }: Settled): Outcome =>
   typeof outcome === 'string' ? decodeEntry(outcome).outcome : outcome;
+
+const newIdKey = (id: UpdateId): string => `${updateKey(id)} as a new id`;
 
 const followUpKey = ({ first, at, name }: Identity): string => `${updateKey(first)} ${at} ${name}`;

@@ -8,6 +8,7 @@ import {
   ALREADY_DONE, TRANSACT, wasCommitted, type CommitEntry, type Outcome, type ReplicaId,
   type SeenUpdate, type SpaceId, type Update, type UpdateId,
 } from '@oxbow/sdk/internal';
+import type { Proof } from '../../transactions/message.js';
 import type { FirstIds } from './first-ids.js';
 import { ALREADY_RETRIED, replacedBy, replacementOf } from './follow-ups.js';
 import type { Ledger } from './ledger.js';
@@ -85,6 +86,14 @@ export class Repeats {
     }
     return this.#hasUnderFirstId(seen)
       || [seen, standInFor(seen)].some((first) => this.#reissued.has(first, at));
+  }
+
+  /** Whether the update with this first id and this time has run. */
+  proofOf(seen: SeenUpdate): Proof {
+    if (this.proves(seen)) return 'proved';
+    const isOfAnother = this.#parts.ledger.newestOf(seen.replica)?.seq === seen.seq
+      || this.#reissued.knowsAnyWith(seen) || this.#reissued.has(standInFor(seen));
+    return isOfAnother || !this.hasReached(seen) ? 'absent' : 'forgotten';
   }
 
   /**

@@ -11,12 +11,14 @@
  */
 import {
   encodeRow, formEffect, formOf, formRowOf, hasSteps, modelLimits, OxbowError, PRIMARY,
-  stepsRunAfter, type AppDefinition, type Effect, type FailedRow, type Form, type KeyText,
-  type Reader, type ReplicaId, type Row, type SpaceId, type Tables, type TableShape,
+  stepsRunAfter, withRows, type AppDefinition, type Effect, type FailedRow, type Form,
+  type KeyText, type Reader, type ReplicaId, type Row, type SpaceId, type Tables,
+  type TableShape,
 } from '@oxbow/sdk/internal';
 import type { AppCode } from './app-code.js';
 import { ConvertedFields } from './converted-fields.js';
 import { FailureList } from './failure-list.js';
+import { hasDeclaredConstraints, obstacleToConversion } from './late-conversion.js';
 import { reviewedMigration, type LeftToSchema } from './left-to-schema.js';
 
 /**
@@ -82,6 +84,8 @@ export interface MigrationParts {
   readonly code: AppCode;
   readonly space: SpaceId;
   readonly tables: Tables;
+  /** The same rows with their indexes. Without them, no conversion is checked for constraints. */
+  readonly indexed?: Reader | undefined;
   /** The approximate size of the rows in one commit, as JSON text. */
   readonly charsMax: number;
   /** Called for each row that could not be converted. The row stays as it was. */
@@ -141,6 +145,10 @@ function migrateTo(parts: MigrationParts, form: Form, to: number): MigrationEnd 
     if (name < lastTable) continue;
     const versionOf = (key: KeyText, row: Row): number =>
       failures.versionOf(name, key, row) ?? from;
+    // Constraints can be checked only once all other rows are converted.
+    const isLeftToRetry = (key: KeyText, row: Row): boolean =>
+      hasDeclaredConstraints(app.constraintsByTable?.get(name))
+      && failures.versionOf(name, key, row) !== undefined;
     let rows = rowsAfter(tables, name, name === lastTable ? lastKey : undefined);
     while (rows.length > 0) {
       const batch = migrateBatch(parts, shape, rows, { versionOf, to });
@@ -148,16 +156,16 @@ function migrateTo(parts: MigrationParts, form: Form, to: number): MigrationEnd 
       if (reached === undefined) return 'stopped';
       for (const [key, old, fresh] of batch) {
         if (fresh === old) continue;
-        const hasFailed = fresh instanceof OxbowError;
-        if (hasFailed) {
+        // A failed row is written as it is, because a device may show it converted by its own step.
+        let row = old;
+        if (fresh instanceof OxbowError) {
           failed(fresh, name, key);
           if (!failures.add(name, key, old, versionOf(key, old))) return 'stopped';
-        } else {
+        } else if (!isLeftToRetry(key, old)) {
           failures.remove(name, key);
           converted.add(name, old, fresh);
+          row = fresh;
         }
-        // A failed row is written as it is, because a device may show it converted by its own step.
-        const row = hasFailed ? old : fresh;
         effects.push({ table: name, key, row });
         chars += encodeRow([key, row]).length;
         const isFull = chars >= charsMax || effects.length >= modelLimits.writesMax - 1;
@@ -176,7 +184,7 @@ function migrateTo(parts: MigrationParts, form: Form, to: number): MigrationEnd 
 
 /** Gives the rows that have failed before to the app's present steps, which may be corrected. */
 function retry(parts: MigrationParts): MigrationEnd {
-  const { app, tables, untried, charsMax, failed, isTimeUp, write } = parts;
+  const { app, tables, indexed, untried, charsMax, failed, isTimeUp, write } = parts;
   const failures = new FailureList(tables);
   const converted = new ConvertedFields(tables);
   const to = formOf(tables).version;
@@ -190,7 +198,12 @@ function retry(parts: MigrationParts): MigrationEnd {
     else if (shape !== undefined) {
       const [done] = migrateBatch(parts, shape, [[key, old]], { versionOf: () => from, to });
       if (done === undefined) return 'stopped';
-      const [, , row] = done;
+      const constraints = app.constraintsByTable?.get(table);
+      let [, , row] = done;
+      if (constraints && indexed && !(row instanceof OxbowError)) {
+        const rows = withRows(app, indexed, effects);
+        row = obstacleToConversion(constraints, rows, { key, old, row }) ?? row;
+      }
       if (row instanceof OxbowError) failed(row, table, key);
       else if (row !== old) {
         failures.remove(table, key);

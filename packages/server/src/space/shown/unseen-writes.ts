@@ -6,8 +6,8 @@
  *   happened to its id or to the history. But it fails once `server.after`, a migration, another
  *   tab or the rejection of an earlier update has made the row differ.
  * - Only the author's device has written the row since then. The commits show that while they are
- *   kept, and afterwards it is known only if no other device has written to the space. The put must
- *   also keep what the server has written for that device's pending updates (unseen-values.ts).
+ *   kept, and afterwards it is known only if no other device has written to the space. The put has
+ *   kept what the server has written for that device's pending updates (unseen-values.ts).
  *
  * If the commits are gone, it is also enough that each field which the put changes is as shown.
  */
@@ -24,8 +24,9 @@ import type { Repeats } from '../ledger/repeats.js';
 import { asClaimed } from '../ledger/unproved-ids.js';
 import { isOfDevice, type Commits, type Write } from '../ledger/writes.js';
 import { historyKnownBy } from '../store/erasure.js';
+import { LostRows } from './lost-rows.js';
 import { RowWriters } from './row-writers.js';
-import { erasesUnseenValue, replacesOnlyShown } from './unseen-values.js';
+import { replacesOnlyShown } from './unseen-values.js';
 
 export const ERASES_UNSEEN = {
   code: CHANGED_MEANWHILE,
@@ -45,21 +46,26 @@ interface UnseenWritesParts {
   readonly repeats: Pick<Repeats, 'reissuedOutcomes'>;
 }
 
-/**
- * False for calls and `transact`, which work on the newest rows, and for Oxbow's own mutations. A
- * commit that returns after a restore was judged when it was first made, and `Review` compares it.
- */
-export const mayEraseUnseen = ({ name, context }: Update, { call }: Author): boolean =>
-  call === undefined && !isBuiltIn(name) && !wasCommitted(context.was);
+/** False for calls and `transact`, which work on the newest rows, and for Oxbow's own mutations. */
+export const mayEraseUnseen = ({ name }: Update, { call }: Author): boolean =>
+  call === undefined && !isBuiltIn(name);
+
+/** A commit that returns after a restore was judged before, and `Review` compares it. */
+const wasJudged = ({ context }: Update): boolean => wasCommitted(context.was);
 
 export class UnseenWrites {
   readonly lastWriters: LastWriters;
+  readonly lostRows: LostRows;
   readonly #parts: UnseenWritesParts;
   #rowWriters: RowWriters | undefined;
 
   constructor(parts: UnseenWritesParts) {
     this.#parts = parts;
     this.lastWriters = new LastWriters(parts.commits, parts.stored);
+    this.lostRows = new LostRows({
+      ...parts, lastWriters: this.lastWriters,
+      rowWriters: () => (this.#rowWriters ??= new RowWriters(parts.commits, 0)),
+    });
   }
 
   /** Call it for each executed commit. */
@@ -71,13 +77,13 @@ export class UnseenWrites {
 
   /** True if these blind puts of an update of this space would erase an unseen write here. */
   areErasedBy(update: Update, puts: readonly BlindPut[] | undefined): boolean {
-    if (puts === undefined) return false;
+    if (puts === undefined || wasJudged(update)) return false;
     return this.#erases(this.#sightOf(update, this.#parts.space), puts);
   }
 
   /** Adds what another space needs in order to judge the blind puts of an update of this one. */
   withSight(visit: Visit, space: SpaceId, update: Update, puts?: readonly BlindPut[]): Visit {
-    if (puts === undefined) return visit;
+    if (puts === undefined || wasJudged(update)) return visit;
     const { overwrites, spaces = {} } = update.context;
     if (overwrites === true && !Object.hasOwn(spaces, space)) return visit;
     const keys = puts.map(({ table, key, rewritten }) => ({ table, key, rewritten }));
@@ -132,7 +138,6 @@ export class UnseenWrites {
         // A full list may have had no room for a row that the author saw.
         if (seen === undefined && replaced.length < limits.replacedMax) return false;
       } else if (seen?.[1] === quickHash(present) || sameValue(put.row, present)) return false;
-      else if (seen !== undefined && erasesUnseenValue(put, present, seen)) return true;
       const csn = isSameHistory ? seen?.[2] ?? sight.csn : 0;
       const profile = profileOf(sight.replica);
       const isUnseen = (write: Write): boolean => write.csn > csn && !isOfDevice(profile, write)

@@ -25,6 +25,7 @@ describe('the newest commits of a space, which the server keeps in memory', () =
             csn += 1;
             kept.push(entryAt(csn), chars);
             naive.push({ entry: entryAt(csn), chars });
+            kept.cool();
             const sum = () => naive.reduce((total, one) => total + one.chars, 0);
             while (naive.length > 1 && (naive.length > 10 || sum() > 1_000)) naive.shift();
             for (let from = 0; from <= csn; from++) {
@@ -69,6 +70,7 @@ describe('the newest commits of a space, which the server keeps in memory', () =
   it('are decoded once for all readers that lag, and only as far as one message reaches', () => {
     const kept = new RecentLog({ keptEntriesMax: 100, keptCharsMax: 1e6, cache: new CacheRoom(10_000) }, [], 0);
     for (let csn = 1; csn <= 50; csn++) kept.push(entryAt(csn), 100);
+    kept.cool();
     const first = kept.after(0, 50, 250);
     expect(first).toEqual([1, 2, 3].map(entryAt));
     kept.push(entryAt(51), 100);
@@ -82,6 +84,7 @@ describe('the newest commits of a space, which the server keeps in memory', () =
     const kept = new RecentLog({ keptEntriesMax: 20, keptCharsMax: 1e6, cache }, [], 0);
     const readAllAfter = (commits: number): number => {
       for (let left = commits; left > 0; left--) kept.push(entryAt(kept.firstCsn + kept.chars), 1);
+      kept.cool();
       kept.after(kept.firstCsn - 1, 20);
       return cache.bytes;
     };
@@ -129,6 +132,18 @@ describe('the newest commits of a space, which the server keeps in memory', () =
     };
     kept.push(dropped, 1);
     for (let csn = 2; csn <= 20; csn++) kept.push(entryAt(csn), 1);
+    kept.cool();
     expect(kept.firstCsn).toBe(20);
+  });
+
+  it('stay objects until their readers have got them, however many come at once', () => {
+    const kept = new RecentLog({ keptEntriesMax: 100, keptCharsMax: 1_000 }, [], 0);
+    const entries = Array.from({ length: 50 }, (_, at) => entryAt(at + 1));
+    for (const entry of entries) kept.push(entry, 1);
+    const objects = () => entries.filter((entry) => kept.after(entry.csn - 1, 1)[0] === entry).length;
+    expect(objects()).toBe(50);
+    kept.cool();
+    expect(objects()).toBe(8);
+    expect(kept.after(0, 50)).toEqual(entries);
   });
 });

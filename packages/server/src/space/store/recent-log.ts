@@ -25,9 +25,9 @@ export const keptFactorOf = (rows: number): number =>
   Math.min(KEPT_FACTOR_MAX, Math.floor(rows / ROWS_PER_KEPT_FACTOR) || 1);
 
 /**
- * How many of the newest commits are kept as objects, because they are about to be sent. Older ones
- * are kept as text, which takes a few hundred bytes. As an object with rows and arguments, a commit
- * takes about two kilobytes, and makes garbage collection slower.
+ * How many of the newest commits stay objects after `cool`, for readers that lag a little. Older
+ * ones are kept as text, which takes a few hundred bytes. As an object with rows and arguments, a
+ * commit takes about two kilobytes, and makes garbage collection slower.
  */
 const WARM = 8;
 /** The objects of a decoded commit and of its forms for readers, without rows and arguments. */
@@ -119,7 +119,6 @@ export class RecentLog {
     this.#entries.push(entry);
     this.#chars.push(chars);
     this.#charsSum += chars;
-    this.#cool(this.#entries.length - 1 - WARM);
     while (this.#isOver()) this.#dropFirst();
     this.#compact();
   }
@@ -181,9 +180,15 @@ export class RecentLog {
     return undefined;
   }
 
-  #cool(at: number): void {
-    const kept = this.#entries[at];
-    if (isDecoded(kept)) this.#entries[at] = encodeEntry(kept);
+  /**
+   * Call this once the readers have got the new commits, which they would otherwise decode again.
+   */
+  cool(): void {
+    for (let at = this.#entries.length - 1 - WARM; at >= this.#start; at--) {
+      const kept = this.#entries[at];
+      if (!isDecoded(kept)) return;
+      this.#entries[at] = encodeEntry(kept);
+    }
   }
 
   get #count(): number {

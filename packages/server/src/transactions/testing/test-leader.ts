@@ -53,7 +53,7 @@ export class TestLeader {
     this.#parts = parts;
     this.rows = new TestRows(chosen);
     this.transactions = new Transactions({
-      limits, random, send, app: seenApp.version,
+      limits, random, send, app: seenApp.version, tables: seenApp,
       timestamp: (least) => this.timestamp(least),
       isToPropose: () => false,
       propose: (record) => this.#log({ records: [record], batches: [] }),

@@ -1,0 +1,115 @@
+/**
+ * Keeps an edit off a row that has taken the key of one which a restore has lost. Nothing in the
+ * edit says who had inserted its row, so the rule doesn't ask: an update from an earlier history
+ * changes only rows that were there when the two histories parted, or that its device has made
+ * before it. If the commits no longer tell, it is rejected. See docs/internals/inserted-rows.md.
+ */
+import {
+  hasHash, isRecoveringHistory, profileOf, rowHash, wasCommitted, type CommitEntry, type Effect,
+  type Reader, type ReadSet, type SpaceId, type Update,
+} from '@oxbow/sdk/internal';
+import type { EditedRows } from '../../transactions/message.js';
+import { importMarkOf, isImportOfGroup } from '../store/import-mark.js';
+import { begunMs, followsRestore, hasUndone } from '../ledger/history-ids.js';
+import type { LastWriters } from '../ledger/last-writers.js';
+import { isOfApp, isOfDevice, type Commits } from '../ledger/writes.js';
+import type { RowWriters } from './row-writers.js';
+
+/** Each device that returns asks about one date, with all of its updates. */
+const DATES_MAX = 256;
+
+interface LostRowsParts {
+  readonly space: SpaceId;
+  readonly history: string;
+  readonly rows: Pick<Reader, 'row'>;
+  readonly commits: Commits;
+  readonly lastWriters: LastWriters;
+  readonly rowWriters: () => RowWriters;
+}
+
+/** What a run has done in one space. */
+export interface Edits {
+  readonly effects?: readonly Effect[];
+  readonly reads?: ReadSet | undefined;
+}
+
+type Dated = Pick<CommitEntry, 'csn' | 'at'>;
+
+/**
+ * The rows that a run changes in one space, and which its author may have seen as committed ones.
+ * Undefined if there are none, or if the update doesn't name a history for that space.
+ */
+export function editedRowsOf(update: Update, space: SpaceId, run: Edits): EditedRows | undefined {
+  const { effects, reads } = run;
+  const { histories, dates, spaces, was } = update.context;
+  const history = histories?.[space];
+  const at = dates?.[space];
+  // `Review` compares a commit that returns, and the author of a retry has had a conflict.
+  if (history === undefined || at === undefined || wasCommitted(was) || update.needs?.retries) {
+    return undefined;
+  }
+  const pending = [...update.inserts ?? [], ...update.edits?.map(({ row }) => row) ?? []];
+  const rows = effects?.filter((effect) => {
+    const { table, key, row } = effect;
+    // A `put` that hasn't read its row means whichever row has the key.
+    const isEdit = isOfApp(effect) && (row === null || reads?.keys.get(table)?.has(key) === true);
+    return isEdit && (pending.length === 0 || !hasHash(pending, rowHash(space, table, key)));
+  });
+  if (!rows?.length) return undefined;
+  return {
+    history, at, csn: spaces?.[space] ?? 0, replica: update.id.replica, madeAt: update.at,
+    rows: rows.map(({ table, key }) => ({ table, key })),
+  };
+}
+
+export class LostRows {
+  readonly #parts: LostRowsParts;
+  /** A long queue pushes these commits out of the log. */
+  readonly #lastShared = new Map<string, Dated>();
+
+  constructor(parts: LostRowsParts) {
+    this.#parts = parts;
+  }
+
+  /** The table of a row whose key may belong to another row than the one that the author saw. */
+  takenIn(seen: EditedRows | undefined): string | undefined {
+    const { history, rows, lastWriters, rowWriters } = this.#parts;
+    if (seen === undefined || seen.history === history) return undefined;
+    // In a recovery the lost inserts return, and `Review` reports a change of newer work.
+    if (isRecoveringHistory(history) && !hasUndone(history, seen.history)) return undefined;
+    const imported = importMarkOf(rows);
+    // The devices of a group, whose history has no time, also bring what its export lacks.
+    if (isImportOfGroup(imported) && begunMs(seen.history) === undefined) return undefined;
+    const shared = this.#lastSharedWith(seen);
+    const isNothingLost = shared.at === seen.at && shared.csn >= seen.csn;
+    if (isNothingLost) return undefined;
+    // Imported rows stand for those of the earlier history, as the rows of a backup do.
+    const partedCsn = Math.max(shared.csn, imported?.endCsn ?? 0);
+    const profile = profileOf(seen.replica);
+    const haveOthersWritten =
+      lastWriters.list.some((write) => write.csn > partedCsn && !isOfDevice(profile, write));
+    return seen.rows.find((row) => {
+      if (rows.row(row.table, row.key) === undefined) return false;
+      const { birth, knownAfter } = rowWriters().birthOf(row);
+      if (knownAfter > partedCsn && haveOthersWritten) return true;
+      if (birth === undefined || birth.csn <= partedCsn) return false;
+      return !isOfDevice(profile, birth) || (birth.shownAt ?? Infinity) > seen.madeAt;
+    })?.table;
+  }
+
+  /** The last commit that the author's history had too. Its `csn` is 0 if none is kept. */
+  #lastSharedWith({ history, at: seenAt }: EditedRows): Dated {
+    const key = `${history} ${seenAt}`;
+    const known = this.#lastShared.get(key);
+    if (known !== undefined) return known;
+    // The clock of a restored server may be behind, but then its history has begun early too.
+    const oursBegan = begunMs(this.#parts.history) ?? Infinity;
+    // Older commits may come from a newer backup than the one with which the author's began.
+    const theirsBegan = followsRestore(history) ? begunMs(history) ?? 0 : 0;
+    const { csn = 0, at = 0 } = this.#parts.commits.after(0).findLast((entry) =>
+      entry.at >= theirsBegan && entry.at <= seenAt && entry.at < oursBegan) ?? {};
+    if (this.#lastShared.size === DATES_MAX) this.#lastShared.clear();
+    this.#lastShared.set(key, { csn, at });
+    return { csn, at };
+  }
+}
