@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 import { existsSync } from 'node:fs';
-import { createRequire } from 'node:module';
+import { createRequire, enableCompileCache } from 'node:module';
 import { fileURLToPath } from 'node:url';
 
 const main = new URL('../dist/command/main.js', import.meta.url);
@@ -13,6 +13,7 @@ try {
   const guide = fileURLToPath(new URL('../docs/start/installing.md', import.meta.url));
   fail(`@oxbow/sdk is not installed. Install it from the same commit as the server: see ${guide}`);
 }
+enableCompileCache();
 const { runAndExit } = await import(main).catch((error) => {
   if (!String(error).includes('No native build was found')) throw error;
   fail(`the package lmdb has no binary for ${process.platform} on ${process.arch} here. That happens if it was ` +

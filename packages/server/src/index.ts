@@ -3,6 +3,7 @@
  * `oxbow serve` does the same from a shell.
  */
 export { createServer } from './host/create-server.js';
+export { isWebSocketUpgrade } from './admin/websocket-upgrade.js';
 export type { FilesOptions, OxbowServer, ServerOptions } from './host/server-options.js';
 export type { S3Options } from './drivers/files/s3-options.js';
 export type { EngineOptions } from './engine/postgres/operating/options.js';

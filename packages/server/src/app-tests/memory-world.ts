@@ -2,7 +2,7 @@
  * A server and its devices without disk, network, real time or real randomness. The server is the
  * one that a group's primary runs in its page. It decides updates with the same code as any other.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { memory, memoryTransport, openReplica, type OxbowError, type Replica } from '@oxbow/sdk';
 import type { AppDefinition } from '@oxbow/sdk/internal';
 import { v4 as uuid } from 'uuid';
@@ -85,6 +85,6 @@ export class MemoryWorld<A extends AppDefinition> implements Devices<A> {
 function entropyOf(device: number): { id(): string; seed(): number } {
   const drawn = { id: 0, seed: 0 };
   const bytes = (kind: keyof typeof drawn): Buffer =>
-    createHash('sha256').update(`${device} ${kind} ${drawn[kind]++}`).digest();
+    hash('sha256', `${device} ${kind} ${drawn[kind]++}`, 'buffer');
   return { id: () => uuid({ random: bytes('id') }), seed: () => bytes('seed').readUInt32LE() };
 }

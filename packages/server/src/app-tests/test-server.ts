@@ -42,6 +42,8 @@ export interface TestServer<A extends AppDefinition> extends Devices<A> {
   reauthorize(user: string): Promise<void>;
   /** Closes the devices and the server, and deletes the data. You can pass it as a callback. */
   readonly close: () => Promise<void>;
+  /** Calls `close` at the end of a block that has declared this with `await using`. */
+  [Symbol.asyncDispose](): Promise<void>;
 }
 
 /**
@@ -112,6 +114,7 @@ export async function testServer<A extends AppDefinition>(
     },
     reauthorize: (user) => node.reauthorize(user),
     close: () => closed ??= close(),
+    [Symbol.asyncDispose]: () => closed ??= close(),
   };
 }
 

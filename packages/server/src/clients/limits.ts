@@ -41,7 +41,7 @@ export interface NodeLimits {
    * Lower it if a proxy closes idle connections sooner.
    */
   readonly pingMs: number;
-  /** How often the server checks its connections for timeouts. */
+  /** How often the server checks its connections for timeouts. @hidden */
   readonly tickMs: number;
   /**
    * How many clients with a valid token may be connected at once. If there are more, the server
@@ -57,6 +57,7 @@ export interface NodeLimits {
   /**
    * How many users' rights the server remembers. It needs them only to log when a user's rights
    * change.
+   * @hidden
    */
   readonly rememberedRightsMax: number;
   /**
@@ -152,12 +153,14 @@ export interface NodeLimits {
    * A client can ask which commit its read must include to be up to date. To answer, the server
    * asks the log. This is how many such questions to the log may be open at once; clients that ask
    * later share the next one.
+   * @hidden
    */
   readonly barrierRoundsMax: number;
   /**
    * The size of the updates of one client that wait because the log is full or the user has used up
    * their part of the turn. A client that follows the protocol never sends more. One that does is
    * disconnected with `window-exceeded`.
+   * @hidden
    */
   readonly waitingCharsPerLinkMax: number;
   /**
@@ -168,9 +171,13 @@ export interface NodeLimits {
    * How many reads, writes and scanned rows mutations may take in one turn. Slow updates count
    * by their time. A user who has taken as much as is left for all others must wait for the next
    * turn. The last update may exceed the limit.
+   * @hidden
    */
   readonly stepsPerTurnMax: number;
-  /** How much of an index is built in one turn: rows, or 32 bytes each in a multi-entry index. */
+  /**
+   * How much of an index is built in one turn: rows, or 32 bytes each in a multi-entry index.
+   * @hidden
+   */
   readonly indexUnitsPerTurn: number;
   /**
    * How much processor time the app's code may take for one update, right or row. Then it is
@@ -178,7 +185,7 @@ export interface NodeLimits {
    * meanwhile.
    */
   readonly appCodeMs: number;
-  /** How long one turn migrates rows. It migrates at least one. */
+  /** How long one turn migrates rows. It migrates at least one. @hidden */
   readonly migrationMsPerTurn: number;
   /**
    * The same as `appCodeMs` for the `map` of a report in one space, and for a named query. They
@@ -213,32 +220,36 @@ export interface NodeLimits {
   /**
    * The size of what the server sends to clients in one turn. Rows count even if the client turns
    * out to have them already.
+   * @hidden
    */
   readonly toldCharsPerTurnMax: number;
-  /** The size of one slot of the log. */
+  /** The size of one slot of the log. @hidden */
   readonly payloadBytesMax: number;
-  /** How many slots may be proposed but not chosen yet. */
+  /** How many slots may be proposed but not chosen yet. @hidden */
   readonly slotsInFlightMax: number;
-  /** The total size of the slots that may be proposed but not chosen yet. */
+  /** The total size of the slots that may be proposed but not chosen yet. @hidden */
   readonly bytesInFlightMax: number;
   /**
    * A group counts as under load once this many commits are executed but not chosen. New commits
    * then wait for the slots in flight, so that more of them share a slot.
+   * @hidden
    */
   readonly batchingEntriesMin: number;
-  /** The longest that a commit waits to share a slot under load. */
+  /** The longest that a commit waits to share a slot under load. @hidden */
   readonly batchingMsMax: number;
   /**
    * How many commits may be executed but not chosen yet. Above this limit or `charsInFlightMax`,
    * clients must hold back further updates, and only one message may exceed it. Both limits also
    * keep short the message in which the server lists the replicas that have such commits.
+   * @hidden
    */
   readonly entriesInFlightMax: number;
-  /** The total size of the commits that may be executed but not chosen yet. */
+  /** The total size of the commits that may be executed but not chosen yet. @hidden */
   readonly charsInFlightMax: number;
   /**
    * How many slots may be chosen while the tables on disk do not include them yet. Above it,
    * updates wait.
+   * @hidden
    */
   readonly slotsUnappliedMax: number;
   /**
@@ -264,6 +275,7 @@ export interface NodeLimits {
   /**
    * The size of one commit that the server makes itself. It makes such commits to convert rows to a
    * new version of the app, and to save the results of updates for clients that are offline.
+   * @hidden
    */
   readonly liftCharsMax: number;
 }

@@ -9,6 +9,7 @@ export type LinkId = number;
  * What a valid token says about a user. `spaces` lists the rights, by the name of a space such as
  * 'team-42', or by a pattern: 'cal/*' means all spaces whose names begin with 'cal/'.
  * With `ask`, the app's `access` decides, and the other matching entries add to its answer.
+ * @hidden
  */
 export interface Claims {
   /** The user's ID, or null for an anonymous user. */

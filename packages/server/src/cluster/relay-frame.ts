@@ -10,6 +10,7 @@
  * | 1 + n, twice | the names of sender and receiver, each after its length |
  * | the rest | the payload of `data` |
  */
+import { fromUtf8 } from '@oxbow/sdk/internal';
 import { isNodeName } from './node-name.js';
 
 const MARK = 0xfe;
@@ -48,8 +49,8 @@ export function decodeRelayFrame(
   const toAt = NAMES_AT + 1 + (bytes[NAMES_AT] ?? 0);
   const end = toAt + 1 + (bytes[toAt] ?? 0);
   if (kind === undefined || end > bytes.length) return undefined;
-  const from = String.fromCharCode(...bytes.subarray(NAMES_AT + 1, toAt));
-  const to = String.fromCharCode(...bytes.subarray(toAt + 1, end));
+  const from = fromUtf8(bytes.subarray(NAMES_AT + 1, toAt));
+  const to = fromUtf8(bytes.subarray(toAt + 1, end));
   if (!isNodeName(from) || !isNodeName(to)) return undefined;
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const [circuit, sequence] = [view.getFloat64(2, true), view.getUint32(10, true)];

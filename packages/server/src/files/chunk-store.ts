@@ -3,7 +3,10 @@
  * A store checks no hashes and decides nothing. It takes callbacks, so that the simulation can run
  * its callers.
  */
-import { isSpaceId, type OxbowError, type Piece, type SpaceId } from '@oxbow/sdk/internal';
+import {
+  bytesIn, fromUtf8, isSpaceId, toUtf8, type OxbowError, type Piece, type SpaceId,
+} from '@oxbow/sdk/internal';
+import { base32nopad } from '@scure/base';
 
 export interface Folder {
   readonly space: SpaceId;
@@ -38,24 +41,17 @@ export interface ChunkStore {
 /** A piece has the key `SPACE/PLACE/PIECE`, in a file system and in a bucket. */
 export const folderKey = ({ space, place }: Folder): string => `${spaceKey(space)}/${place}`;
 
-const BASE32 = 'abcdefghijklmnopqrstuvwxyz234567';
-
 /**
  * The name in base32 (RFC 4648), in lower case and without padding. That is safe on file systems
  * that ignore case, and 128 chars stay below their limit of 255. Unlike a hash, it lets a node see
  * which spaces have files.
  */
-export function spaceKey(space: SpaceId): string {
-  const bits = Array.from(space, (char) => char.charCodeAt(0).toString(2).padStart(8, '0'));
-  return (bits.join('').match(/.{1,5}/g) ?? [])
-    .map((five) => BASE32.charAt(parseInt(five.padEnd(5, '0'), 2))).join('');
-}
+export const spaceKey = (space: SpaceId): string => base32nopad.encode(toUtf8(space)).toLowerCase();
 
 /** Undefined: `spaceKey` has not made this name. */
 export function spaceOfKey(key: string): SpaceId | undefined {
-  const bits = Array.from(key, (char) => BASE32.indexOf(char).toString(2).padStart(5, '0'));
-  const space = (bits.join('').match(/.{8}/g) ?? [])
-    .map((eight) => String.fromCharCode(parseInt(eight, 2))).join('');
+  const bytes = bytesIn(base32nopad, key.toUpperCase());
+  const space = bytes && fromUtf8(bytes);
   return isSpaceId(space) && spaceKey(space) === key ? space : undefined;
 }
 

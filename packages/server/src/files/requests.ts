@@ -1,5 +1,6 @@
 /** Reads what strangers send to the routes for files. Nothing here throws. */
 import { isFileId, type FileRequest } from '@oxbow/sdk/internal';
+import { parse } from 'range-parser';
 import { pieceOfName } from './chunk-store.js';
 
 /** The reverse of `fileTarget`. Undefined: this is no address of a file. */
@@ -36,15 +37,16 @@ export interface ByteRange {
   readonly to: number;
 }
 
+/** A bit in the `code` that `range-parser` returns. */
+const MALFORMED = 1;
+
 /**
  * Reads the header `Range` (RFC 9110 §14). Undefined: send the whole file, as the RFC allows for a
  * header that is invalid or has several ranges.
  */
 export function readRange(header: string, size: number): ByteRange | 'unsatisfiable' | undefined {
-  const [, first = '', last = ''] = /^bytes=(\d*)-(\d*)$/i.exec(header) ?? [];
-  if (first === '' && last === '') return undefined;
-  if (first !== '' && last !== '' && Number(last) < Number(first)) return undefined;
-  const from = first === '' ? Math.max(0, size - Number(last)) : Number(first);
-  const to = first === '' || last === '' ? size : Math.min(size, Number(last) + 1);
-  return from < to ? { from, to } : 'unsatisfiable';
+  const { code, type, ranges } = parse(size, header);
+  if (type !== 'bytes' || header.includes(',') || (code & MALFORMED) !== 0) return undefined;
+  const [range] = ranges;
+  return range === undefined ? 'unsatisfiable' : { from: range.start, to: range.end + 1 };
 }

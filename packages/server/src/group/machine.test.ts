@@ -173,7 +173,7 @@ describe('a server with a few clients', () => {
       ann.update('blow', { rows: 2, chars: 500_000 }), ann.update('add', { id: 'c', by: 1 }));
     server.settle();
     expect(ann.entries('team')).toMatchObject([
-      { outcome: { kind: 'rejected', code: 'limit-exceeded' }, effects: [] },
+      { outcome: { code: 'limit-exceeded', detail: { message: expect.stringContaining('too large') } }, effects: [] },
       { outcome: { kind: 'applied' } },
     ]);
   });

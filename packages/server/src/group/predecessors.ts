@@ -14,14 +14,19 @@
  *
  * If a predecessor does not come, the update goes back to its sender, who knows why. Only the wait
  * for a peer's update also has a bound here (peer-patience.ts).
+ *
+ * After that wait, the leader asks in the same way whether the inserts of the rows that the update
+ * edits have run. A predecessor proves nothing about them, because it may have been given up, lost
+ * in a restore, or replaced by the update of a copy.
  */
 import {
-  isOfKey, refusalByPredecessors, updateKey, type Outcome, type Predecessor, type SpaceId,
-  type Standing, type Update, type UpdateId,
+  isOfKey, limits, refusalByPredecessors, updateKey, type EditedRow, type Outcome, type Predecessor,
+  type SpaceId, type Standing, type Update, type UpdateId,
 } from '@oxbow/sdk/internal';
 import { Inquiry, type AccessRule } from '../space/running/access-rule.js';
 import type { Intake, SpaceActor } from '../space/actor.js';
 import type { Author } from '../space/ledger/author.js';
+import { countsAsRun } from '../space/ledger/corrections.js';
 import { transactionLimits } from '../transactions/limits.js';
 import type { OrderMessage, Said } from '../transactions/message.js';
 import type { GroupContext } from './parts/config.js';
@@ -42,6 +47,8 @@ export type Checked =
       readonly isEarly: boolean;
       /** See `Pipeline.seal`. */
       readonly isAfterUnchosen: boolean;
+      /** See `Author.provedEdits`. */
+      readonly provedEdits?: ReadonlySet<EditedRow>;
     }
   | (Intake & { readonly kind: 'spaces-missing' | 'refused' })
   | { readonly kind: 'waits'; readonly wait: Wait };
@@ -60,19 +67,24 @@ type Found =
   | { readonly kind: 'elsewhere'; readonly readers: Readers };
 
 const ABSENT: Found = { kind: 'absent' };
+const UNASKED: Found = { kind: 'settled', standing: 'unknown', proof: 'forgotten', isUnchosen: false };
+
+/** A predecessor, or an insert. See `OrderMessage.edit`. */
+type Sought = Predecessor & Pick<OrderMessage, 'edit'>;
 
 /** A question about the update `id` in `space`. The leader of `home` asks it. */
 interface Question {
   readonly space: SpaceId;
   readonly id: UpdateId;
   readonly at: number | undefined;
+  readonly edit: string | undefined;
   readonly home: SpaceId;
   readonly readers: Readers;
   readonly untilMs: number;
 }
 /** A predecessor in another group. */
-type Remote = Predecessor & { readonly readers: Readers };
-type Answer = Pick<Said<'settled'>, 'standing' | 'provedAt'>;
+type Remote = Sought & { readonly readers: Readers };
+type Answer = Pick<Said<'settled'>, 'standing' | 'provedAt' | 'proof'>;
 /** `dueMs`: when to ask again. */
 type Asked = Question & { dueMs: number };
 /** `csn`: the predecessor is among the commits up to this one. */
@@ -84,6 +96,8 @@ const WAIT_MS = 3_000;
 const ANSWER_MS = 250;
 /** The most answers and open questions that are kept. A forgotten question is asked again. */
 const KEPT_MAX = 16_384;
+/** For one update, further inserts count as forgotten unless their spaces are open here. */
+const INSERTS_MAX = limits.needsMax;
 
 export class Predecessors {
   readonly #node: GroupContext;
@@ -150,14 +164,50 @@ export class Predecessors {
     if (refusedFor !== undefined) return this.#refusal(update, refusedFor);
     if (elsewhere.length > 0) return { kind: 'waits', wait: this.#ask(home, update, elsewhere) };
     const refusal = refusalByPredecessors(update, (one) => standings.get(one) ?? 'unknown');
-    return { kind: 'ready', refusal, isEarly, isAfterUnchosen };
+    const ready = { kind: 'ready', refusal, isEarly, isAfterUnchosen } as const;
+    return update.edits === undefined ? ready : this.#checkInserts(home, update, author, ready);
   }
 
-  #lookFor(one: Predecessor, readers: Readers | 'refused'): Found {
+  /** Nobody waits for an insert, because the update has already waited for its predecessors. */
+  #checkInserts(
+    home: SpaceId, update: Update, author: Author, ready: Checked & { readonly kind: 'ready' },
+  ): Checked {
+    const provedEdits = new Set<EditedRow>();
+    const missing = new Set<SpaceId>();
+    const elsewhere: Remote[] = [];
+    const answers = new Map<string, Found>();
+    let { isAfterUnchosen } = ready;
+    for (const edit of update.edits ?? []) {
+      const { space, replica, seq, at } = edit;
+      if (space === home) continue;
+      const insert = { space, replica, seq, at, edit: `${home} ${updateKey(update.id)} ${at}` };
+      const key = keyOf(space, insert, insert.edit, undefined);
+      let found = answers.get(key);
+      if (found === undefined) {
+        const isTooMany = answers.size >= INSERTS_MAX && this.#spaces.actor(space) === undefined;
+        found = isTooMany ? UNASKED : this.#lookFor(insert, this.#readersOf(space, author));
+        answers.set(key, found);
+        if (found.kind === 'unread') missing.add(found.space);
+        if (found.kind === 'elsewhere') elsewhere.push({ ...insert, readers: found.readers });
+      }
+      if (found.kind !== 'settled') continue;
+      const { proof = 'forgotten' } = found;
+      if (!countsAsRun(proof, edit, update)) continue;
+      // The sender will see whether the commit is that of its insert.
+      if (proof === 'forgotten' && edit.settled === undefined) return this.#refusal(update, space);
+      provedEdits.add(edit);
+      isAfterUnchosen ||= found.isUnchosen;
+    }
+    if (missing.size > 0) return { kind: 'spaces-missing', spaces: [...missing] };
+    if (elsewhere.length > 0) return { kind: 'waits', wait: this.#ask(home, update, elsewhere) };
+    return { ...ready, isAfterUnchosen, provedEdits };
+  }
+
+  #lookFor(one: Sought, readers: Readers | 'refused'): Found {
     const { space } = one;
     if (readers === 'refused') return ABSENT;
     if (!this.#hasSpace(space)) {
-      const answer = this.#answers.get(keyOf(space, one, readers));
+      const answer = this.#answers.get(keyOf(space, one, one.edit, readers));
       if (answer === undefined) return { kind: 'elsewhere', readers };
       return { ...answer, kind: 'settled', isUnchosen: false };
     }
@@ -166,7 +216,7 @@ export class Predecessors {
     if (mayRead !== true) return { kind: 'unread', space: mayRead };
     const actor = this.#spaces.actor(space);
     if (actor === undefined) return { kind: 'unread', space };
-    const answer = answerOf(actor, one, one.at);
+    const answer = answerOf(actor, one, one);
     if (answer === undefined) return ABSENT;
     return { ...answer, kind: 'settled', isUnchosen: actor.entriesInFlight > 0 };
   }
@@ -218,9 +268,9 @@ export class Predecessors {
     const untilMs = turn.elapsedMs + WAIT_MS;
     // If the wait began again on each link, short links would never get past this update.
     let waitsUntilMs = turn.elapsedMs + ANSWER_MS;
-    for (const { space, replica, seq, at, readers } of all) {
-      const asked = { space, id: { replica, seq }, at, home, readers, untilMs, dueMs: 0 };
-      const key = keyOf(space, asked.id, readers);
+    for (const { space, replica, seq, at, edit, readers } of all) {
+      const asked = { space, id: { replica, seq }, at, edit, home, readers, untilMs, dueMs: 0 };
+      const key = keyOf(space, asked.id, edit, readers);
       const firstMs = this.#firstAsked.get(key) ?? turn.elapsedMs;
       waitsUntilMs = Math.max(waitsUntilMs, firstMs + WAIT_MS);
       keep(this.#firstAsked, key, firstMs);
@@ -228,8 +278,8 @@ export class Predecessors {
       this.#send(asked);
     }
     // If a space has moved to this group, its update may be queued behind the one that waits.
-    const open = (): Predecessor | undefined => all.find((one) =>
-      !this.#answers.has(keyOf(one.space, one, one.readers)) && !this.#hasSpace(one.space));
+    const open = (): Predecessor | undefined => all.find((one) => !this.#hasSpace(one.space)
+      && !this.#answers.has(keyOf(one.space, one, one.edit, one.readers)));
     const refusal = (one?: Predecessor): Wait['refusal'] => one && this.#refusal(update, one.space);
     return {
       get isOver() { return turn.elapsedMs >= waitsUntilMs || open() === undefined; },
@@ -239,23 +289,25 @@ export class Predecessors {
 
   #send(asked: Asked): void {
     const { outputs, turn } = this.#node;
-    const { space, id, at, home, readers, untilMs } = asked;
+    const { space, id, at, edit, home, readers, untilMs } = asked;
     asked.dueMs = Math.min(untilMs, turn.elapsedMs + transactionLimits.repeatMs);
-    outputs.sayToSpace(space, { kind: 'awaits', space, id, at, home, ...(readers && { readers }) });
+    outputs.sayToSpace(space, { kind: 'awaits', space, id, at, edit, home, readers });
   }
 
   receive(message: OrderMessage): void {
-    const { space, id, readers } = message;
+    const { space, id, edit, readers } = message;
+    const about = keyOf(space, id, edit, readers);
     if (message.kind === 'settled') {
-      if (!this.#asked.delete(keyOf(space, id, readers))) return;
-      this.#firstAsked.delete(keyOf(space, id, readers));
-      return keep(this.#answers, keyOf(space, id, readers), message);
+      if (!this.#asked.delete(about)) return;
+      this.#firstAsked.delete(about);
+      return keep(this.#answers, about, message);
     }
     if (!this.#hasSpace(space)) return;
     const { at, home } = message;
-    const key = `${home} ${keyOf(space, id, readers)}`;
+    const key = `${home} ${about}`;
     const untilMs = this.#node.turn.elapsedMs + WAIT_MS;
-    keep(this.#heard, key, { ...this.#heard.get(key), space, id, at, home, readers, untilMs });
+    const question = { space, id, at, edit, home, readers, untilMs };
+    keep(this.#heard, key, { ...this.#heard.get(key), ...question });
     if (this.#spaces.actor(space) === undefined) this.#opener.open(space);
   }
 
@@ -273,16 +325,18 @@ export class Predecessors {
 
   /** An executed update is lost if another server becomes the leader before it is chosen. */
   #maybeAnswer(heard: Heard): boolean {
-    const { space, id, at, home, readers } = heard;
+    const { space, id, edit, home, readers } = heard;
     const mayRead = this.#mayRead(space, readers);
     if (typeof mayRead === 'string') this.#opener.open(mayRead);
     if (mayRead !== true) return false;
     const actor = this.#spaces.actor(space);
-    const found = answerOf(actor, id, at);
+    const found = answerOf(actor, id, heard);
     if (actor === undefined || found === undefined) return false;
     if (heard.csn?.of !== actor) heard.csn = { of: actor, reached: actor.nextCsn - 1 };
-    const isChosen = actor.chosenSeq(id.replica) >= id.seq || actor.chosenCsn >= heard.csn.reached;
-    const answer = { kind: 'settled', space, id, ...found, ...(readers && { readers }) } as const;
+    // An insert may have run under a new id, later than the update of a copy that has its number.
+    const isChosen = (edit === undefined && actor.chosenSeq(id.replica) >= id.seq)
+      || actor.chosenCsn >= heard.csn.reached;
+    const answer = { kind: 'settled', space, id, edit, readers, ...found } as const;
     if (isChosen) this.#node.outputs.sayToSpace(home, answer);
     return isChosen;
   }
@@ -303,10 +357,14 @@ export class Predecessors {
   }
 }
 
-/** Undefined if no update with this id has run. Only the updates of peers need a proof. */
+/** Undefined if no predecessor with this id has run. Only those of peers need a proof. */
 function answerOf(
-  actor: SpaceActor | undefined, { replica, seq }: UpdateId, at: number | undefined,
+  actor: SpaceActor | undefined, { replica, seq }: UpdateId,
+  { at, edit }: Pick<Said<'awaits'>, 'at' | 'edit'>,
 ): Answer | undefined {
+  if (edit !== undefined && at !== undefined) {
+    return actor && { standing: 'unknown', proof: actor.proofOf({ replica, seq, at }) };
+  }
   const standing = actor?.standingOf({ replica, seq, at });
   if (actor === undefined || standing === undefined) return undefined;
   if (at === undefined || !isOfKey(replica)) return { standing };
@@ -316,8 +374,8 @@ function answerOf(
 const isAbout = ({ provedAt }: Answer, { at }: Predecessor): boolean =>
   provedAt === undefined || provedAt === at;
 
-const keyOf = (space: SpaceId, id: UpdateId, readers: Readers): string =>
-  `${space} ${updateKey(id)} ${JSON.stringify(readers ?? [])}`;
+const keyOf = (space: SpaceId, id: UpdateId, edit: string | undefined, readers: Readers): string =>
+  `${space} ${updateKey(id)} ${edit ?? ''} ${JSON.stringify(readers ?? [])}`;
 
 /** Adds an item, and drops the oldest one if there are too many. */
 function keep<T>(all: Map<string, T>, key: string, item: T): void {

@@ -1,5 +1,5 @@
 /** Carries out what operators ask of a node about files, and looks at the store for `doctor`. */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { invariant, OxbowError, type Piece, type SpaceId } from '@oxbow/sdk/internal';
 import type { FileCommands } from '../admin/admin-http.js';
 import type { Finding } from '../admin/finding.js';
@@ -48,9 +48,9 @@ export class FileAdmin implements FileCommands {
     const routes = this.#parts.node().files?.routes;
     if (!this.#parts.hasAppFiles) throw new OxbowError('files-off', 'The app has no `files`, so it takes none.');
     if (routes === undefined) throw new OxbowError('files-off', NO_KEY);
-    const hash = createHash('sha256').update(bytes).digest('hex');
+    const digest = hash('sha256', bytes);
     return new Promise((done) =>
-      routes.takeFromOperator({ space, id }, piece, { bytes, hash }, done));
+      routes.takeFromOperator({ space, id }, piece, { bytes, hash: digest }, done));
   }
 
   async collect(space: SpaceId): Promise<void> {

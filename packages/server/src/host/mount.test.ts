@@ -18,6 +18,7 @@ import Fastify, { type FastifyInstance } from 'fastify';
 import { Hono } from 'hono';
 import { cors } from 'hono/cors';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { isWebSocketUpgrade } from '../admin/websocket-upgrade.js';
 import { silentLogger } from '../drivers/process/log.js';
 import { createServer } from './create-server.js';
 import type { OxbowServer } from './server-options.js';
@@ -35,17 +36,19 @@ function withHooks(web: FastifyInstance, sync: OxbowServer): FastifyInstance {
   return web.addHook('preClose', () => sync.close());
 }
 
+const options = { shouldUpgradeCallback: isWebSocketUpgrade };
+
 const HOSTS: Readonly<Record<string, (sync: OxbowServer) => Server | Promise<Server>>> = {
-  'node:http': (sync) => createWebServer((request, response) =>
+  'node:http': (sync) => createWebServer(options, (request, response) =>
     sync.handleRequest(request, response) || response.end('own')),
   Express(sync) {
     const web = express();
     web.use((request, response, next) => sync.handleRequest(request, response) || next());
     web.use(express.raw({ type: () => true }), (_request, response) => void response.send('own'));
-    return createWebServer(web);
+    return createWebServer(options, web);
   },
   async Fastify(sync) {
-    const web = withHooks(Fastify(), sync);
+    const web = withHooks(Fastify({ http: options }), sync);
     await web.get('/*', () => 'own').ready();
     return web.server;
   },
@@ -55,6 +58,7 @@ const HOSTS: Readonly<Record<string, (sync: OxbowServer) => Server | Promise<Ser
     onTestFinished(() => void vi.unstubAllGlobals());
     const web = new Hono().use(cors()).get('*', (context) => context.text('own'));
     return createAdaptorServer({
+      serverOptions: options,
       fetch: (request, env) => (sync.handleRequest(env.incoming, env.outgoing) ? RESPONSE_ALREADY_SENT : web.fetch(request, env)),
     }) as Server;
   },
@@ -93,6 +97,9 @@ test.each(Object.entries(HOSTS))('in %s it syncs rows and files, and leaves all 
 
   const odd = connect(port, '127.0.0.1').end('GET /sync/files/a HTTP/1.1\r\nHost: a\r\nTrailer: X-Checksum\r\nConnection: close\r\n\r\n');
   expect(await text(odd)).toMatch(/^HTTP\/1.1 400/);
+  const offering = connect(port, '127.0.0.1');
+  offering.write('GET / HTTP/1.1\r\nHost: a\r\nConnection: Upgrade, close\r\nUpgrade: h2c\r\n\r\n');
+  expect(await text(offering)).toMatch(/^HTTP\/1.1 200/);
   for (const path of ['/', '/metrics', '/readyz', '/cluster/status']) expect(await (await get(path)).text()).toBe('own');
 });
 

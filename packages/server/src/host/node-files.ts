@@ -1,5 +1,5 @@
 /** Joins the machines for files (files/) to a node: its engine, its questions and its clock. */
-import { createHash, createHmac } from 'node:crypto';
+import { createHmac, hash } from 'node:crypto';
 import { fileRules, OxbowError, type AppDefinition, type SpaceId } from '@oxbow/sdk/internal';
 import { allDone } from '../clients/all-done.js';
 import type { ServingEngine } from '../engine/engine.js';
@@ -122,7 +122,7 @@ export function ticketsOf(app: AppDefinition, drivers?: FileDrivers): Tickets | 
   return new Tickets(() => replacedKeys?.() ?? [key], app.name, hmac);
 }
 
-const sha256 = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex');
+const sha256 = (bytes: Uint8Array): string => hash('sha256', bytes);
 
 const hmac = (key: string, text: string): string =>
   createHmac('sha256', key).update(text).digest('hex');

@@ -224,12 +224,22 @@ export class Node<E extends ServingEngine = Engine> {
       done);
   }
 
-  /** Asks the other nodes for their `releaseNote`. Some may not answer. */
-  releasesOfOthers(done: (notes: readonly ReleaseNote[]) => void): void {
-    allDone<string, ReleaseNote | undefined>(
-      this.engine.nodes?.filter((node) => node !== this.#parts.name) ?? [],
-      (node, next) => this.#questions.ask(node, { what: 'release' }, next),
-      (notes) => done(notes.filter((note) => note !== undefined)));
+  /**
+   * Collects the `releaseNote` of each node's disk. An empty list means that a majority has none,
+   * and undefined that too few nodes have answered to tell.
+   */
+  releasesOfOthers(done: (notes: readonly ReleaseNote[] | undefined) => void): void {
+    const { nodes = [], copying } = this.engine;
+    // Nodes without disks share the description that is in their database.
+    if (copying === undefined) return done([]);
+    allDone<string, ReleaseNote | undefined | 'missed'>(
+      nodes,
+      (node, next) => this.#questions.askOrMiss(node, { what: 'release' }, next, () => next('missed')),
+      (results) => {
+        const answers = results.filter((result) => result !== 'missed');
+        const notes = answers.filter((note) => note !== undefined);
+        done(notes.length > 0 || 2 * answers.length > nodes.length ? notes : undefined);
+      });
   }
 
   /** Asks all nodes how far the recovery of this history has come. */

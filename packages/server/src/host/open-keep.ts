@@ -1,5 +1,5 @@
 /** Checks the option `keep`, and chooses the folder in which a node keeps updates. */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { OxbowError } from '@oxbow/sdk/internal';
 import { CLUSTER_NODES_MAX } from '../cluster/node-list.js';
 import { FolderStore, keptIn } from '../drivers/files/folder-store.js';
@@ -24,7 +24,7 @@ export function openKeep(
   }
   return {
     quorum: quorumOf(keep), store: new FolderStore(keptIn(data)),
-    sha256: (text) => createHash('sha256').update(text).digest('hex'),
+    sha256: (text) => hash('sha256', text),
   };
 }
 

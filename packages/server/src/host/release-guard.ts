@@ -4,6 +4,7 @@
  * opens any data. The new description replaces it only when the start has succeeded, so the
  * previous release can always follow a refusal. A rollback keeps it, because the rows stay, too.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage, OxbowError, type AppDefinition } from '@oxbow/sdk/internal';
 import type { ReleaseNote } from '../drivers/disk/release-note.js';
 import type { Logger } from '../drivers/process/log.js';
@@ -15,6 +16,9 @@ import { describeRelease, howToAccept, type Release } from '../releases/release.
 import type { Node } from './node.js';
 
 type NoteStore = Pick<PreparedEngine, 'recordRelease'>;
+type Asker = Pick<Node, 'releasesOfOthers'>;
+
+const ASK_AGAIN_MS = 100;
 
 export class ReleaseGuard {
   readonly #release: Release;
@@ -22,8 +26,8 @@ export class ReleaseGuard {
   readonly #logger: Logger;
   /** What the next release must follow: this one, or the one that it has taken back. */
   #highest: ReleaseNote;
-  /** The text of the stored description, if this release has been compared with it. */
-  #followed: string | undefined;
+  /** The stored description, if this release has been compared with it. */
+  #followed: ReleaseNote | undefined;
   #hasPassed = false;
 
   constructor(app: AppDefinition, logger: Logger) {
@@ -33,15 +37,14 @@ export class ReleaseGuard {
     this.#logger = logger;
   }
 
-  /** The description for backups and other nodes. Undefined while it may still be refused. */
+  /** The description for backups and other nodes. During the start, it is the stored one. */
   get note(): ReleaseNote | undefined {
-    return this.#hasPassed ? this.#highest : undefined;
+    return this.#hasPassed ? this.#highest : this.#followed;
   }
 
   /** Errors: `release-unsafe`. */
   mustFollow(note: ReleaseNote | undefined): void {
-    const text = JSON.stringify(note);
-    if (note === undefined || text === this.#followed) return;
+    if (note === undefined || this.#isFollowed(note)) return;
     const was = this.#read(note);
     if (was === undefined) return;
     const { refused, logged } = verdictOn(was, this.#release);
@@ -50,7 +53,7 @@ export class ReleaseGuard {
       const message = `${finding.problem} ${finding.harm} ${finding.cure}`;
       this.#logger.log('warn', 'release-finding', { finding: nameOf(finding), message });
     }
-    this.#followed = text;
+    this.#followed = note;
     this.#highest = takesBack(was, this.#release) ? note : this.#own;
   }
 
@@ -58,11 +61,8 @@ export class ReleaseGuard {
    * Call this when the node has started. A node that has joined with an empty disk has no
    * description of the data that it gets, so it asks the others. Errors: `release-unsafe`.
    */
-  async record(
-    node: Pick<Node, 'releasesOfOthers'>, engine: NoteStore, closing: AbortSignal,
-  ): Promise<void> {
-    const others = this.#followed === undefined
-      ? await new Promise<readonly ReleaseNote[]>((done) => node.releasesOfOthers(done)) : [];
+  async record(presentNode: () => Asker, engine: NoteStore, closing: AbortSignal): Promise<void> {
+    const others = this.#followed === undefined ? await askOthers(presentNode, closing) : [];
     closing.throwIfAborted();
     const note = this.#highestOf(others);
     if (note !== undefined) {
@@ -72,6 +72,10 @@ export class ReleaseGuard {
     }
     this.#hasPassed = true;
     await this.#store(this.#highest, engine);
+  }
+
+  #isFollowed(note: ReleaseNote): boolean {
+    return JSON.stringify(note) === JSON.stringify(this.#followed);
   }
 
   #highestOf(notes: readonly ReleaseNote[]): ReleaseNote | undefined {
@@ -85,7 +89,7 @@ export class ReleaseGuard {
   }
 
   async #store(note: ReleaseNote, engine: NoteStore): Promise<void> {
-    if (JSON.stringify(note) === this.#followed) return;
+    if (this.#isFollowed(note)) return;
     // A full disk or a missing privilege is no reason to withhold a safe release.
     await engine.recordRelease(note).catch((error: unknown) =>
       this.#logger.log('error', 'release-unrecorded', { error }));
@@ -101,6 +105,19 @@ export class ReleaseGuard {
       this.#logger.log('warn', 'release-unchecked', { message });
       return undefined;
     }
+  }
+}
+
+/** A new node can hear from its leader before it knows the members, or is linked with them. */
+async function askOthers(
+  presentNode: () => Asker, closing: AbortSignal,
+): Promise<readonly ReleaseNote[]> {
+  for (;;) {
+    closing.throwIfAborted();
+    const notes = await new Promise<readonly ReleaseNote[] | undefined>((done) =>
+      presentNode().releasesOfOthers(done));
+    if (notes !== undefined) return notes;
+    await sleep(ASK_AGAIN_MS);
   }
 }
 

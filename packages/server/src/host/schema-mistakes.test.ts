@@ -1,7 +1,7 @@
-import { defineApp, each, mutation, table, unchecked, words } from '@oxbow/sdk';
+import { caseless, defineApp, each, mutation, table, unchecked, words } from '@oxbow/sdk';
 import type { AnySchema } from '@oxbow/sdk/internal';
 import { describe, expect, it } from 'vitest';
-import { z } from 'zod';
+import * as z from 'zod';
 import { fuzz, testServer } from '../app-tests/index.js';
 import { createServer } from './create-server.js';
 import { mustHaveSoundSchemas } from './schema-mistakes.js';
@@ -84,6 +84,8 @@ describe('a key or an index', () => {
     [{ indexes: { byDue: ['done', 'dew'] } }, "The index 'byDue' of table 'job' names the field 'dew'"],
     [{ indexes: { byTag: [each('tags')] } }, "The index 'byTag' of table 'job' names the field 'tags'"],
     [{ indexes: { text: [words('title')] } }, "The index 'text' of table 'job' names the field 'title'"],
+    [{ indexes: { byName: [caseless('name')] } }, "The index 'byName' of table 'job' names the field 'name'"],
+    [{ indexes: { byDue: ['due'] }, unique: [{ index: 'byDue', unless: 'isGone' }] }, "The `unless` of the index 'byDue' of table 'job' names the field 'isGone'"],
     [{ schema: Either, indexes: { byMail: ['email'] } }, 'one of its fields: id, done, due, mail.'],
   ])('is refused for a field that the schema lacks (%#)', (options, message) => {
     expect(check(options)).toThrow(refusal(message));

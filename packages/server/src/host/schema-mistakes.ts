@@ -4,16 +4,18 @@
  * conversion. Only what a schema proves is refused, so a schema without a JSON Schema passes.
  */
 import {
-  OxbowError, type AnySchema, type AppDefinition, type TableShape,
+  OxbowError, type AnySchema, type AppDefinition, type TableShape, type UniqueIndex,
 } from '@oxbow/sdk/internal';
 import { fieldsOnPath, jsonSchemaOf, variantsOf } from '../calls/json-schema.js';
 import { isObject, type JsonObject } from '../calls/reply.js';
 
 /** Errors: `bad-app`. */
-export function mustHaveSoundSchemas({ definitions, shapes }: AppDefinition): void {
+export function mustHaveSoundSchemas(app: AppDefinition): void {
+  const { definitions, shapes, constraintsByTable } = app;
   const mistakes = [
     ...[...definitions].flatMap(([name, { args }]) => (args ? defaultsOfOptional(name, args) : [])),
-    ...[...shapes.values()].flatMap(missingFields),
+    ...[...shapes].flatMap(([name, shape]) =>
+      missingFields(shape, constraintsByTable?.get(name)?.unique ?? [])),
   ];
   if (mistakes.length > 0) throw new OxbowError('bad-app', mistakes.join('\n'));
 }
@@ -63,7 +65,9 @@ function defaultsOfOptional(mutation: string, args: AnySchema): string[] {
     "without the default. If the mutation creates a row, keep the default and don't make it optional.");
 }
 
-function missingFields({ name: table, key, indexes, schema }: TableShape): string[] {
+function missingFields(
+  { name: table, key, indexes, schema }: TableShape, unique: readonly UniqueIndex[],
+): string[] {
   const root = schema && describe(schema, 'output');
   const variants = root ? variantsOf(root, root) : [];
   if (variants.length === 0 || !variants.every(isClosed)) return [];
@@ -73,6 +77,9 @@ function missingFields({ name: table, key, indexes, schema }: TableShape): strin
     for (const field of [...fields, ...list?.fields ?? []]) {
       if (!usedBy.has(field)) usedBy.set(field, `The index '${name}'`);
     }
+  }
+  for (const { name, unless } of unique) {
+    if (unless !== undefined) usedBy.set(unless, `The \`unless\` of the index '${name}'`);
   }
   return [...usedBy].filter(([field]) => !declared.has(field)).map(([field, user]) =>
     `${user} of table '${table}' names the field '${field}', which its schema lacks. Add it to ` +

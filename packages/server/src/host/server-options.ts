@@ -1,4 +1,5 @@
 /** What programs give to `createServer`, and what they get back. */
+/// <reference lib="esnext.disposable" preserve="true" />
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Http2ServerRequest, Http2ServerResponse } from 'node:http2';
 import type { Duplex } from 'node:stream';
@@ -239,4 +240,6 @@ export interface OxbowServer {
    * files. It is safe to call this more than once.
    */
   close(): Promise<void>;
+  /** Calls `close` at the end of a block that has declared this with `await using`. */
+  [Symbol.asyncDispose](): Promise<void>;
 }

@@ -6,7 +6,7 @@
 import { addStep, needsMinVersion, quoted, type Finding } from './finding.js';
 import { narrowings, type Narrowing } from './narrowings.js';
 import {
-  FUNCTION, inMutation, inTable, nextVersion, type Release, type ReleasedMutation,
+  FUNCTION, implies, inMutation, inTable, nextVersion, type Release, type ReleasedMutation,
   type ReleasedPart, type ReleasedTable,
 } from './release.js';
 
@@ -19,7 +19,7 @@ export function compareReleases(
     ...[...was.tables].flatMap(([name, old]) => [...tableFindings(name, old, was, is)]),
     ...[...was.mutations].flatMap(([name, old]) => [...mutationFindings(name, old, was, is)]),
     ...roleFindings(was, is),
-    ...newConstraints(was, is, areRowsTried),
+    ...(areRowsTried ? [] : newConstraints(was, is)),
     ...misreadRows(was, is),
     ...(is.version === was.version ? newCalls(was, is) : []).map(({ name, change }) => ({
       name: `version-not-raised:${name}`,
@@ -131,21 +131,18 @@ const roleFindings = (was: Release, is: Release): readonly Finding[] =>
     harmsData: true,
   }));
 
-function* newConstraints(was: Release, is: Release, areRowsTried: boolean): Generator<Finding> {
+function* newConstraints(was: Release, is: Release): Generator<Finding> {
   for (const [name, { constraints = [] }] of is.tables) {
     const old = was.tables.get(name);
     if (old === undefined) continue;
-    for (const added of constraints.filter((one) => !old.constraints?.includes(one))) {
-      const isFunction = added === FUNCTION;
-      if (areRowsTried && !isFunction) continue;
-      const what = isFunction ? 'a function in `constraints`' : `the constraint '${added}'`;
+    for (const added of constraints) {
+      if (old.constraints?.some((one) => implies(one, added))) continue;
+      const what = added === FUNCTION ? 'a function in `constraints`' : `the constraint '${added}'`;
       yield {
         name: `constraint-added:${name}:${added}`,
         problem: `The table '${name}' has a stricter rule than before: ${what}.`,
         harm: 'Users\' existing rows may break it although your code relies on it, and their unsent changes may be rejected.',
-        cure: isFunction
-          ? 'Make sure that the function lets users correct or delete such rows, and accept this finding.'
-          : 'Give a backup with --from, which lists those rows. If there are none, this finding goes away.',
+        cure: 'Give a backup with --from, which lists those rows. If there are none, this finding goes away.',
       };
     }
   }

@@ -6,9 +6,10 @@
  * shipped, the steps of the second would never run. So one line, the fingerprint, depends on
  * everything that needs a new version, and git reports a conflict there.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 import { renameOver } from '@oxbow/sdk/internal/disk';
 import { errorMessage, OxbowError } from '@oxbow/sdk/internal';
 import { isObject, type JsonObject } from '../calls/reply.js';
@@ -25,9 +26,8 @@ const LINE_CHARS_MAX = 100;
 export function readRelease(path: string): Release | undefined {
   if (!existsSync(path)) return undefined;
   try {
-    const bytes = readFileSync(path);
-    // `git show … > file` writes UTF-16 in Windows PowerShell. The decoder drops a byte order mark.
-    const text = new TextDecoder(bytes[0] === 0xff ? 'utf-16le' : 'utf-8').decode(bytes);
+    // `git show … > file` writes UTF-16 in Windows PowerShell.
+    const text = legacyHookDecode(readFileSync(path));
     if (/^<{7} /mu.test(text)) throw new Error('it has an unresolved merge conflict');
     return releaseIn(JSON.parse(text));
   } catch (error) {
@@ -84,7 +84,8 @@ export function jsonOf({ tables, mutations, ...app }: Release): JsonObject {
 
 /**
  * Covers the version, the steps and the app's own mutations. It is computed from the JSON as it was
- * written, so that it stays valid if a later Oxbow describes the same schemas differently.
+ * written, so that it stays valid if a later Oxbow describes the same schemas differently. A later
+ * build must compute the same value, or it would take the file for a bad merge.
  */
 function fingerprintOf({ version, tables, mutations }: JsonObject): string {
   const steps = sortedEntries<JsonObject>(Object(tables))
@@ -94,7 +95,7 @@ function fingerprintOf({ version, tables, mutations }: JsonObject): string {
     .map(([name, mutation]) => [name, mutation['version'], mutation['schema']]);
   const text = JSON.stringify([version, steps, calls], (_key, value) =>
     (isObject(value) ? Object.fromEntries(sortedEntries(value)) : value));
-  return createHash('sha256').update(text).digest('hex').slice(0, 16);
+  return hash('sha256', text).slice(0, 16);
 }
 
 /** Keeps short values on one line, so that a changed field is usually one line of a diff. */

@@ -2,9 +2,10 @@
  * Describes a release of an app by what outlives it: the form of its stored rows, and of the calls
  * that devices may still send. `oxbow-app.json` holds such a description.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import {
   errorMessage, OxbowError, type AnySchema, type AppDefinition, type TableConstraints,
+  type UniqueIndex,
 } from '@oxbow/sdk/internal';
 import { isObject } from '../calls/reply.js';
 import { minVersionOf } from '../space/running/migrate.js';
@@ -145,15 +146,31 @@ export function howToAccept(findings: readonly Finding[], was: Release, is: Rele
 /** What stands for a table's function in `constraints`, whose code can't be compared. */
 export const FUNCTION = 'function';
 
-/** A unique index is named by its fields, because renaming it changes no rule. */
 function constraintNames(constraints: TableConstraints | undefined): string[] {
   const { unique = [], references = [], rule } = constraints ?? {};
   const names = [
-    ...unique.map(({ fields }) => `unique:${fields.toSorted().join(':')}`),
+    ...unique.map(uniqueName),
     ...references.map(({ field, target }) => `references:${field}:${target}`),
     ...(rule ? [FUNCTION] : []),
   ];
   return [...new Set(names)].sort();
+}
+
+/** A unique index is named by its fields, because renaming it changes no rule. */
+function uniqueName({ fields, caseless = [], unless }: UniqueIndex): string {
+  const parts = fields.toSorted().map((name) =>
+    (caseless.some(({ field }) => field === name) ? `caseless(${name})` : name));
+  return ['unique', ...parts, ...(unless === undefined ? [] : [`unless(${unless})`])].join(':');
+}
+
+/** True if all rows that obey the constraint with the name `old` also obey `added`. */
+export function implies(old: string, added: string): boolean {
+  const were = old.split(':');
+  const are = added.split(':');
+  // Exempting rows makes a rule looser, and so does telling letter cases apart.
+  if (are.length === were.length + 1 && are.at(-1)?.startsWith('unless(')) are.pop();
+  return are.length === were.length
+    && are.every((part, at) => were[at] === part || were[at] === `caseless(${part})`);
 }
 
 function rolesOf({ definitions }: AppDefinition): Pick<Release, 'roles'> {
@@ -164,7 +181,7 @@ function rolesOf({ definitions }: AppDefinition): Pick<Release, 'roles'> {
 function stepsHashOf({ shapes }: AppDefinition): Pick<Release, 'stepsHash'> {
   const sources = [...shapes.values()].flatMap(({ steps }) => [...steps.values()].map(String));
   if (sources.length === 0) return {};
-  return { stepsHash: createHash('sha256').update(sources.sort().join()).digest('hex').slice(0, 16) };
+  return { stepsHash: hash('sha256', sources.sort().join()).slice(0, 16) };
 }
 
 /** Workspaces mark their parts, and the other features give theirs names like `oxbowJob`. */

@@ -3,7 +3,7 @@
  * because they are rare and small. The same connections also carry binary messages, which never
  * begin with a brace.
  */
-import { OxbowError } from '@oxbow/sdk/internal';
+import { fromUtf8, OxbowError, toUtf8 } from '@oxbow/sdk/internal';
 import type { CheckMessage } from './state-check.js';
 
 /** Longer messages are invalid. */
@@ -14,7 +14,7 @@ const HEX = /^[0-9a-f]{64}$/;
 export const isCheckFrame = (frame: Uint8Array): boolean => frame[0] === BRACE;
 
 export function encodeCheckMessage(message: CheckMessage): Uint8Array {
-  return Uint8Array.from(JSON.stringify(message), (char) => char.charCodeAt(0));
+  return toUtf8(JSON.stringify(message));
 }
 
 /** Errors: `bad-message` if the message is invalid. */
@@ -30,7 +30,7 @@ export function decodeCheckMessage(frame: Uint8Array): CheckMessage {
 function fieldsOf(frame: Uint8Array): Readonly<Record<string, unknown>> {
   if (frame.length > TEXT_CHARS_MAX) throw bad();
   try {
-    const value: unknown = JSON.parse(String.fromCharCode(...frame));
+    const value: unknown = JSON.parse(fromUtf8(frame));
     // reason: the properties of any object can be read by name.
     if (typeof value === 'object' && value !== null) return value as Record<string, unknown>;
   } catch (error) {

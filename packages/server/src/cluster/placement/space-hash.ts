@@ -4,7 +4,7 @@
  * file must never change the result, or spaces would no longer be found. The hash is MurmurHash3
  * (32 bits, seed 0) of the name in UTF-8.
  */
-import type { SpaceId } from '@oxbow/sdk/internal';
+import { toUtf8, type SpaceId } from '@oxbow/sdk/internal';
 
 /** The size of the ring: the number of different hashes. */
 export const RING = 2 ** 32;
@@ -46,7 +46,7 @@ export function hashOf(text: string): number {
   let block = 0;
   let length = 0;
   // The hash is taken for each frame, and the names of spaces are ASCII.
-  const bytes = NOT_ASCII.test(text) ? String.fromCharCode(...utf8(text)) : text;
+  const bytes = NOT_ASCII.test(text) ? String.fromCharCode(...toUtf8(text)) : text;
   while (length < bytes.length) {
     block |= bytes.charCodeAt(length) << (length % 4 * 8);
     length += 1;
@@ -67,25 +67,3 @@ const mixed = (block: number): number =>
   Math.imul(rotated(Math.imul(block, 0xcc9e2d51), 15), 0x1b873593);
 
 const rotated = (bits: number, by: number): number => bits << by | bits >>> 32 - by;
-
-/** Half of a surrogate pair counts as U+FFFD, as in `TextEncoder`. */
-function* utf8(text: string): Generator<number> {
-  for (const character of text) {
-    const code = character.codePointAt(0) ?? 0;
-    const point = code >= 0xd800 && code < 0xe000 ? 0xfffd : code;
-    if (point < 0x80) {
-      yield point;
-      continue;
-    }
-    if (point < 0x800) yield 0xc0 | point >> 6;
-    else {
-      if (point < 0x10000) yield 0xe0 | point >> 12;
-      else {
-        yield 0xf0 | point >> 18;
-        yield 0x80 | point >> 12 & 0x3f;
-      }
-      yield 0x80 | point >> 6 & 0x3f;
-    }
-    yield 0x80 | point & 0x3f;
-  }
-}

@@ -51,18 +51,23 @@ export function deflateAfter(past: string, text: string): string {
 }
 
 const ADLER_BASE = 65_521;
+/** For this many bytes, both sums stay small integers, which V8 adds far faster than large ones. */
+const ADLER_RUN_BYTES = 2_048;
 
-/** The checksum of RFC 1950, which `node:zlib` does not export. The sums fit for up to 8 MB. */
+/** The checksum of RFC 1950, which `node:zlib` does not export. */
 function adler32(parts: readonly Buffer[]): string {
   let low = 1;
   let high = 0;
   for (const bytes of parts) {
-    for (let at = 0; at < bytes.length; at++) {
-      low += bytes[at] ?? 0;
-      high += low;
+    for (let start = 0; start < bytes.length; start += ADLER_RUN_BYTES) {
+      const end = Math.min(start + ADLER_RUN_BYTES, bytes.length);
+      for (let at = start; at < end; at++) {
+        low += bytes[at] ?? 0;
+        high += low;
+      }
+      low %= ADLER_BASE;
+      high %= ADLER_BASE;
     }
   }
-  low %= ADLER_BASE;
-  high %= ADLER_BASE;
   return String.fromCharCode(high >> 8, high & 0xff, low >> 8, low & 0xff);
 }

@@ -1,4 +1,7 @@
-/** Stores the description of the highest release that has served a data directory. */
+/**
+ * Stores the description of the highest release that has served a data directory. If a directory
+ * has none, any release may start.
+ */
 import { noteFile, type NoteFile } from './note-file.js';
 
 /** The JSON of releases/release-file.ts. Engines and backups carry it without reading it. */

@@ -12,13 +12,11 @@
  */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { crc32 } from 'node:zlib';
 import { promisify } from 'node:util';
 import {
   ensureSubfolder, fileModeIn, removePath, removePathAsync, renameOverAsync, syncBusyFolder,
   syncFolder,
 } from '@oxbow/sdk/internal/disk';
-import { useNativeCrc32 } from '../../log/wal/crc32.js';
 import type { OxbowError } from '@oxbow/sdk/internal';
 import type { SegmentDirectory, SegmentFile } from '../../log/wal/append-file.js';
 import { dataError } from './data-error.js';
@@ -43,7 +41,6 @@ export interface SegmentDirectoryOptions {
 
 /** Opens the folder. Errors: `data-unavailable`. */
 export function openSegmentDirectory(options: SegmentDirectoryOptions): SegmentDirectory {
-  useNativeCrc32(crc32);
   const { path } = options;
   try {
     ensureSubfolder(path);

@@ -38,7 +38,7 @@ async function serve(
   const folder = mkdtempSync(join(tmpdir(), 'oxbow-files-'));
   ends.push(() => rmSync(folder, { recursive: true }));
   const disk = { bavail: 50 * GIB, blocks: 100 * GIB, bsize: 1 };
-  const store = new FolderStore(folder, () => Promise.resolve(disk));
+  const store = new FolderStore(folder, { measure: () => Promise.resolve(disk) });
   ends.push(() => store.close());
   const leader = new TestServer().start();
   const app = { ...testApp, files: { chunkBytes: CHUNK } };

@@ -2,15 +2,16 @@
  * Keeps chunks in a folder: `SPACE/PLACE/N`. A chunk is written beside its name, synced and
  * renamed, so a crash leaves it whole or absent.
  *
- * One change and one read run at a time. Node has four threads for the disk, and the log must
- * always find a free one, or commits would wait behind files.
+ * In a server, one change and one read run at a time. Node has four threads for the disk, and the
+ * log must always find a free one, or commits would wait behind files.
  */
 import * as fs from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
+import { crc32 } from 'node:zlib';
 import {
   ensureSubfolder, fileModeIn, isDiskFull, removePathAsync, renameOverAsync, syncBusyFolder,
 } from '@oxbow/sdk/internal/disk';
-import { errorMessage, OxbowError, type Piece, type SpaceId } from '@oxbow/sdk/internal';
+import { errorMessage, invariant, OxbowError, type Piece, type SpaceId } from '@oxbow/sdk/internal';
 import { folderKey, isPlace, pieceOfName, spaceKey, spaceOfKey } from '../../files/chunk-store.js';
 import type { ChunkStore, Done, Folder, Found } from '../../files/chunk-store.js';
 import { reservedBytes, sizeText } from '../process/disk-room.js';
@@ -24,6 +25,15 @@ export const keptIn = (data: string): string => join(data, 'kept');
 export type MeasureDisk =
   (path: string) => Promise<{ bavail: number; blocks: number; bsize: number }>;
 
+export interface FolderStoreOptions {
+  readonly measure?: MeasureDisk;
+  /**
+   * How many folders may be written at the same time, by a command that has no log to protect.
+   * It must not put while it deletes, because a deletion may remove the folder of the space too.
+   */
+  readonly writers?: number;
+}
+
 const WAITING_MAX = 4_096;
 const SYNCED_FOLDERS_MAX = 1_024;
 
@@ -32,19 +42,21 @@ export class FolderStore implements ChunkStore {
   freeBytes: number | undefined;
   readonly #root: string;
   readonly #measure: MeasureDisk;
-  readonly #changes = new Lane();
+  /** All changes of one folder take the same lane, so they keep their order. */
+  readonly #changes: readonly Lane[];
   readonly #reads = new Lane();
   /** Folders whose names are known to be on disk. */
   readonly #synced = new Set<string>();
 
   /** Creates nothing before the first `put`. */
-  constructor(root: string, measure: MeasureDisk = fs.statfs) {
-    this.#root = root;
+  constructor(root: string, { measure = fs.statfs, writers = 1 }: FolderStoreOptions = {}) {
+    this.#root = resolve(root);
     this.#measure = measure;
+    this.#changes = Array.from({ length: writers }, () => new Lane());
   }
 
   put(folder: Folder, piece: Piece, bytes: Uint8Array, done: Done): void {
-    this.#change(async () => {
+    this.#change(folder, async () => {
       const path = this.#pathOf(folder);
       await this.#mustHaveRoom(bytes.length);
       await this.#make(path);
@@ -81,11 +93,11 @@ export class FolderStore implements ChunkStore {
   /** Keeps the bytes as `N.damaged`: a photo with one wrong bit is still worth something. */
   delete(folder: Folder, piece: Piece, done: Done): void {
     const path = join(this.#pathOf(folder), String(piece));
-    this.#change(() => unless('ENOENT', renameOverAsync(path, `${path}.damaged`)), done);
+    this.#change(folder, () => unless('ENOENT', renameOverAsync(path, `${path}.damaged`)), done);
   }
 
   deleteFolder(folder: Folder, done: Done): void {
-    this.#change(async () => {
+    this.#change(folder, async () => {
       const path = this.#pathOf(folder);
       const ofSpace = dirname(path);
       await removePathAsync(path);
@@ -96,15 +108,17 @@ export class FolderStore implements ChunkStore {
 
   /** Resolves when all calls so far have ended. */
   async close(): Promise<void> {
-    await Promise.all([this.#changes.last, this.#reads.last]);
+    await Promise.all([...this.#changes, this.#reads].map(({ last }) => last));
   }
 
   #pathOf(folder: Folder): string {
     return join(this.#root, folderKey(folder));
   }
 
-  #change(task: () => Promise<void>, done: Done): void {
-    this.#changes.run(task, (_, error) => done(error));
+  #change({ place }: Folder, task: () => Promise<void>, done: Done): void {
+    const lane = this.#changes[crc32(place) % this.#changes.length];
+    invariant(lane !== undefined, 'a store has at least one writer');
+    lane.run(task, (_, error) => done(error));
   }
 
   #list<T>(path: string, read: (name: string) => T | undefined, done: Found<readonly T[]>): void {
@@ -127,13 +141,12 @@ export class FolderStore implements ChunkStore {
 
   async #make(path: string): Promise<void> {
     // An operator may have removed the folder.
-    if (this.#synced.has(path) && await unless('ENOENT', fs.stat(path)) !== undefined) return;
+    if (await unless('ENOENT', fs.stat(path)) !== undefined && this.#synced.has(path)) return;
     if (this.#synced.size >= SYNCED_FOLDERS_MAX) this.#synced.clear();
     this.#synced.delete(path);
-    for (const level of [this.#root, dirname(path), path]) {
-      ensureSubfolder(level, { syncs: false });
-      await syncBusyFolder(dirname(level));
-    }
+    if (path !== this.#root) await this.#make(dirname(path));
+    ensureSubfolder(path, { syncs: false });
+    await syncBusyFolder(dirname(path));
     this.#synced.add(path);
   }
 }

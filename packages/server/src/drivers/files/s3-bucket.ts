@@ -2,7 +2,7 @@
  * The objects below one prefix of an S3 bucket. Only this file knows the client of AWS, which is an
  * optional package. Every call fails with `files-unavailable` if the store does not do it.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { once } from 'node:events';
 import type * as Aws from '@aws-sdk/client-s3';
 import { errorMessage, OxbowError } from '@oxbow/sdk/internal';
@@ -173,7 +173,7 @@ function useMd5(request: unknown): void {
   for (const name of Object.keys(headers)) {
     if (/^x-amz-(sdk-)?checksum-/iu.test(name)) delete headers[name];
   }
-  headers['content-md5'] = createHash('md5').update(body).digest('base64');
+  headers['content-md5'] = hash('md5', body, 'base64');
 }
 
 const unless = (name: string) => (error: unknown): undefined => {

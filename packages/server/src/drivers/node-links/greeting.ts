@@ -11,7 +11,7 @@
  * With certificates, TLS has already checked that the other side owns its certificate. What remains
  * is to check that the certificate was issued for the node's name.
  */
-import { createHash, createHmac, timingSafeEqual } from 'node:crypto';
+import { createHmac, hash, timingSafeEqual } from 'node:crypto';
 import { fieldsIn, parseJson } from '@oxbow/sdk/internal';
 import { allChannels, type NodeChannel } from '../../cluster/node-links.js';
 import { isNodeName } from '../../cluster/node-name.js';
@@ -181,7 +181,7 @@ export class Greeting {
 
   #mac(key: Buffer | undefined, role: Role): Buffer | undefined {
     if (key === undefined) return undefined;
-    const sha256 = (bytes: Buffer): Buffer => createHash('sha256').update(bytes).digest();
+    const sha256 = (bytes: Buffer): Buffer => hash('sha256', bytes, 'buffer');
     return createHmac('sha256', key)
       .update(`oxbow peer ${role}\0`)
       .update(sha256(this.#hello))

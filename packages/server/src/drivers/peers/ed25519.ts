@@ -1,8 +1,5 @@
 /** Ed25519 keys and signatures as text: base64url of the raw bytes, like in WebCrypto's `raw`. */
-import {
-  createCipheriv, createDecipheriv, createHash, createHmac, createPrivateKey, createPublicKey, sign,
-  verify, type KeyObject,
-} from 'node:crypto';
+import { createCipheriv, createDecipheriv, createHmac, createPrivateKey, createPublicKey, hash, sign, verify, type KeyObject } from 'node:crypto';
 import { replicaOfKeyHash, type ReplicaId, type SignatureCheck } from '@oxbow/sdk/internal';
 
 const KEY_BYTES = 32;
@@ -74,7 +71,7 @@ export function replicaOfKey(key: string): ReplicaId | undefined {
   const raw = Buffer.from(key, 'base64url');
   // Only one text for each key: otherwise one replica could have several.
   if (raw.length !== KEY_BYTES || raw.toString('base64url') !== key) return undefined;
-  return replicaOfKeyHash(createHash('sha256').update(raw).digest('hex'));
+  return replicaOfKeyHash(hash('sha256', raw));
 }
 
 function importKey(key: string): KeyObject | undefined {

@@ -7,6 +7,7 @@
  */
 import { isUtf8 } from 'node:buffer';
 import { readFileSync, statSync } from 'node:fs';
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 import { errorMessage, OxbowError } from '@oxbow/sdk/internal';
 
 export interface SettingsFile {
@@ -88,10 +89,8 @@ export function stampOf(path: string): string {
 /** `badAt`: the first character that shows that the file is in another encoding, or is no text. */
 function decoded(file: SettingsFile): { readonly text: string; readonly badAt?: number } {
   const bytes = bytesOf(file);
-  const mark = bytes.toString('hex', 0, 2);
-  const encoding = { fffe: 'utf-16le', feff: 'utf-16be' }[mark] ?? 'utf-8';
-  // The decoder drops the byte order mark, and puts U+FFFD in place of bytes that it cannot read.
-  const text = new TextDecoder(encoding).decode(bytes);
+  // This follows the byte order mark, and puts U+FFFD in place of bytes that it cannot read.
+  const text = legacyHookDecode(bytes);
   const badAt = text.search(isUtf8(bytes) ? /\0/ : /[\0\uFFFD]/);
   return badAt < 0 ? { text } : { text, badAt };
 }

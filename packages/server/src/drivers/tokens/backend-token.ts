@@ -2,7 +2,7 @@
  * A fixed token for the app's own backends. An outside issuer of tokens knows no backends, and the
  * dev loop cannot sign tokens for each kind of `auth`.
  */
-import { createHash, timingSafeEqual } from 'node:crypto';
+import { hash, timingSafeEqual } from 'node:crypto';
 import { OxbowError } from '@oxbow/sdk/internal';
 import type { Verifier } from './auth.js';
 
@@ -22,7 +22,7 @@ export interface BackendContext {
 export type Backend = (context: BackendContext) => Promise<void>;
 
 const TOKEN_CHARS_MIN = 32;
-const hashOf = (text: string): Buffer => createHash('sha256').update(text).digest();
+const hashOf = (text: string): Buffer => hash('sha256', text, 'buffer');
 
 /** Errors: `config-invalid`. */
 export function mustBeBackendToken(secret: string): void {

@@ -3,7 +3,7 @@
  * stopped, such as `fill` on a huge array. The process then ends, and a file names the call. The
  * next process refuses that call, or else the device would end it with the same update.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { lstatSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -86,7 +86,7 @@ function fileOf({ data, name }: WatchPlace): string {
   if (!found.isDirectory() || (uid !== undefined && found.uid !== uid)) {
     throw new Error(`Another user owns '${folder}'.`);
   }
-  return join(folder, `stopped-calls-${createHash('sha256').update(name).digest('hex').slice(0, 16)}.txt`);
+  return join(folder, `stopped-calls-${hash('sha256', name).slice(0, 16)}.txt`);
 }
 
 const isRecent = (atMs: number): boolean => Math.abs(systemClock.now() - atMs) < REFUSED_MS;

@@ -10,7 +10,9 @@
  * | `check` | the same, with only those of the named pieces whose hashes are right |
  * | `status` | `status` |
  */
-import { fieldsIn, isCount, isFileId, isSpaceId, parseJson, type Piece } from '@oxbow/sdk/internal';
+import {
+  fieldsIn, fromUtf8, isCount, isFileId, isSpaceId, parseJson, toUtf8, type Piece,
+} from '@oxbow/sdk/internal';
 import { isPlace } from '../chunk-store.js';
 import type { PlacedFile } from '../file-copies.js';
 
@@ -52,11 +54,11 @@ export type Head =
 const LENGTH_BYTES = 4;
 
 export function encodeHead(head: Head): Uint8Array {
-  const text = JSON.stringify(head).replace(/[^ -~]/g, (char) =>
-    `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`);
+  const text = toUtf8(JSON.stringify(head).replace(/[^ -~]/g, (char) =>
+    `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`));
   const bytes = new Uint8Array(LENGTH_BYTES + text.length);
   new DataView(bytes.buffer).setUint32(0, text.length);
-  for (let i = 0; i < text.length; i++) bytes[LENGTH_BYTES + i] = text.charCodeAt(i);
+  bytes.set(text, LENGTH_BYTES);
   return bytes;
 }
 
@@ -67,8 +69,7 @@ export function decodeFrame(
   if (frame.length < LENGTH_BYTES) return undefined;
   const end = LENGTH_BYTES + new DataView(frame.buffer, frame.byteOffset).getUint32(0);
   if (end > frame.length) return undefined;
-  let text = '';
-  for (const byte of frame.subarray(LENGTH_BYTES, end)) text += String.fromCharCode(byte);
+  const text = fromUtf8(frame.subarray(LENGTH_BYTES, end));
   const head = headOf(fieldsIn(parseJson(text)));
   return head && { head, bytes: frame.subarray(end) };
 }

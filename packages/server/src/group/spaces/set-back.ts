@@ -12,7 +12,7 @@ import {
 } from '@oxbow/sdk/internal';
 import type { SpaceActor } from '../../space/actor.js';
 import { mayReplace } from '../../space/ledger/history-ids.js';
-import { importMarkOf } from '../../space/import-mark.js';
+import { importMarkOf } from '../../space/store/import-mark.js';
 import type { GroupContext } from '../parts/config.js';
 
 /** What a client says that it has. It may be a lie, so it must affect no other client. */

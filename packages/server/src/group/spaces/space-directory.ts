@@ -13,7 +13,7 @@ import { MAP_SPACE } from '../../cluster/placement/map-space.js';
 import { AppCode } from '../../space/running/app-code.js';
 import { SpaceActor } from '../../space/actor.js';
 import type { ActorConfig } from '../../space/actor.js';
-import { SPACE_IMPORTING } from '../../space/import-mark.js';
+import { SPACE_IMPORTING } from '../../space/store/import-mark.js';
 import { ParkedWaits } from '../../space/shown/awaited-peers.js';
 import type { LoadedSpace } from '../../space/store/loaded-rows.js';
 import { SPACE_MOVED } from '../../clients/refused.js';

@@ -37,7 +37,8 @@ it('rejects an update if no message between nodes has room for what it has read,
   ann.bring('home/ann', ann.update('seek', { within, rows: 14_000 }), ann.update('add', { id: 'c', by: 1 }));
   cluster.pass(3_000);
   expect(ann.entries('home/ann').map(({ outcome }) => outcome)).toEqual([
-    { kind: 'rejected', code: 'limit-exceeded' }, { kind: 'applied' },
+    { kind: 'rejected', code: 'limit-exceeded', detail: { message: expect.stringContaining('too large') } },
+    { kind: 'applied' },
   ]);
   expect(cluster.failures).toEqual([]);
 });

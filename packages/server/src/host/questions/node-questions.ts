@@ -25,6 +25,9 @@ export interface NodeQuestionsParts {
 
 const KINDS: { readonly [W in What]: QuestionKind<FieldsOf<W>, unknown> } = QUESTION_KINDS;
 
+/** Differs from the answer of a node that has nothing to say, which is undefined. */
+const SILENCE = Symbol('silence');
+
 export class NodeQuestions {
   readonly #parts: NodeQuestionsParts;
   readonly #open: OpenQuestions<unknown>;
@@ -37,18 +40,26 @@ export class NodeQuestions {
   }
 
   ask<W extends What>(node: string, question: Question<W>, done: Answered<W>): void {
+    this.askOrMiss(node, question, done, done);
+  }
+
+  /** Calls `missed` instead of `done` if the question or its answer was lost or is late. */
+  askOrMiss<W extends What>(
+    node: string, question: Question<W>, done: Answered<W>, missed: () => void,
+  ): void {
     const { name, clock } = this.#parts;
     const { patienceMs, sentAs } = KINDS[question.what];
     const number = this.#open.ask((sent) => {
       this.#nodes.delete(number);
+      if (sent === SILENCE) return clock.soon(() => missed());
       const answer: unknown = sentAs === undefined ? sent : Reflect.get(Object(sent), sentAs);
       // The answer may come from within a step of a machine.
       // reason: the number belongs to a question of this kind.
       clock.soon(() => done(answer as AnswerTo<W> | undefined));
-    }, { ms: patienceMs(question), answer: undefined });
+    }, { ms: patienceMs(question), answer: SILENCE });
     this.#nodes.set(number, node);
     if (node === name) this.#answer(question, (answer) => this.#open.answer(number, answer));
-    else if (!this.#tell(node, { number, question })) this.#open.answer(number, undefined);
+    else if (!this.#tell(node, { number, question })) this.#open.answer(number, SILENCE);
   }
 
   told(node: string, bytes: Uint8Array): void {
@@ -61,7 +72,7 @@ export class NodeQuestions {
   }
 
   stop(): void {
-    this.#open.answerAll(undefined);
+    this.#open.answerAll(SILENCE);
   }
 
   #tell(node: string, message: object): boolean {

@@ -9,8 +9,9 @@ import { hmac } from '@noble/hashes/hmac.js';
 import { sha256, sha512 } from '@noble/hashes/sha2.js';
 import { bytesToHex, concatBytes } from '@noble/hashes/utils.js';
 import {
-  replicaOfKeyHash, type ReplicaId, type Revocations, type SignatureCheck,
+  bytesIn, replicaOfKeyHash, type ReplicaId, type Revocations, type SignatureCheck,
 } from '@oxbow/sdk/internal';
+import { base64urlnopad } from '@scure/base';
 import type { Certifier } from '../../clients/certifier.js';
 import { utf8 } from './utf8.js';
 
@@ -35,23 +36,23 @@ export class GroupKey {
     this.#secret = secret;
     this.#sealing = hmac(sha256, secret, utf8.encode('oxbow rights'));
     this.#nonces = hmac(sha256, secret, utf8.encode('oxbow nonces'));
-    this.publicKey = toBase64Url(getPublicKey(secret));
+    this.publicKey = base64urlnopad.encode(getPublicKey(secret));
   }
 
   sign(text: string): string {
-    return toBase64Url(sign(utf8.encode(text), this.#secret));
+    return base64urlnopad.encode(sign(utf8.encode(text), this.#secret));
   }
 
   /** See `Certifier.seal`. Two texts never share a nonce, because it is made from the text. */
   seal(text: string, about: string): string {
     const nonce = hmac(sha256, this.#nonces, utf8.encode(`${about}\0${text}`)).slice(0, NONCE_BYTES);
     const cipher = chacha20poly1305(this.#sealing, nonce, utf8.encode(about));
-    return toBase64Url(concatBytes(nonce, cipher.encrypt(utf8.encode(text))));
+    return base64urlnopad.encode(concatBytes(nonce, cipher.encrypt(utf8.encode(text))));
   }
 
   /** See `Certifier.unseal`. */
   unseal(sealed: string, about: string): string | undefined {
-    const bytes = fromBase64Url(sealed);
+    const bytes = bytesIn(base64urlnopad, sealed);
     if (bytes === undefined) return undefined;
     try {
       const nonce = bytes.slice(0, NONCE_BYTES);
@@ -84,7 +85,8 @@ export function groupCertifier(key: GroupKey, rules: CertifierRules = {}): Certi
 
 export function isSigned({ key, text, signature, replica }: SignatureCheck): boolean {
   if (replica !== undefined && replicaOfKey(key) !== replica) return false;
-  const [keyBytes, signatureBytes] = [fromBase64Url(key), fromBase64Url(signature)];
+  const keyBytes = bytesIn(base64urlnopad, key);
+  const signatureBytes = bytesIn(base64urlnopad, signature);
   // The library's default, ZIP 215, accepts signatures that the WebCrypto of the peers refuses.
   return keyBytes?.length === KEY_BYTES && signatureBytes?.length === SIGNATURE_BYTES &&
     verify(signatureBytes, utf8.encode(text), keyBytes, { zip215: false });
@@ -92,19 +94,8 @@ export function isSigned({ key, text, signature, replica }: SignatureCheck): boo
 
 /** Undefined: the text is no key. */
 export function replicaOfKey(key: string): ReplicaId | undefined {
-  const raw = fromBase64Url(key);
-  // Only one text for each key: otherwise one replica could have several.
-  if (raw?.length !== KEY_BYTES || toBase64Url(raw) !== key) return undefined;
+  const raw = bytesIn(base64urlnopad, key);
+  // The decoder accepts only one text for each key. Otherwise one replica could have several.
+  if (raw?.length !== KEY_BYTES) return undefined;
   return replicaOfKeyHash(bytesToHex(sha256(raw)));
-}
-
-export const toBase64Url = (bytes: Uint8Array): string =>
-  btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''))
-    .replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
-
-/** Undefined: the text is not base64url. */
-export function fromBase64Url(text: string): Uint8Array | undefined {
-  if (!/^[\w-]*$/.test(text) || text.length % 4 === 1) return undefined;
-  const binary = atob(text.replaceAll('-', '+').replaceAll('_', '/'));
-  return Uint8Array.from(binary, (char) => char.charCodeAt(0));
 }

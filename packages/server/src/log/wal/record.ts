@@ -210,7 +210,7 @@ export function isOtherLayout(bytes: Uint8Array): boolean {
 }
 
 function checksum(bytes: Uint8Array, offset: number, length: number): number {
-  const head = crc32(bytes, offset, offset + at.crc);
+  const head = crc32(bytes.subarray(offset, offset + at.crc));
   const payload = offset + HEADER_BYTES;
-  return crc32(bytes, payload, payload + length, head);
+  return crc32(bytes.subarray(payload, payload + length), head);
 }

@@ -1,34 +1,11 @@
-import { crc32 as zlibCrc32 } from 'node:zlib';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { runs } from '../../../../../test/chance.js';
-import { crc32, useNativeCrc32 } from './crc32.js';
 import {
   CHAIN_START, MARK_BYTES, bytesOf, draftLink, draftMark, recordBytes, sealLink,
 } from './record.js';
 import type { Bytes, ChainEnd, ChainPlace } from './record.js';
 import { scanSegment } from './scan.js';
-
-describe('crc32', () => {
-  it('equals zlib\'s checksum for any bytes, and can be continued', async () => {
-    await fc.assert(
-      fc.property(fc.uint8Array({ maxLength: 100 }), fc.nat(100), (bytes, cut) => {
-        expect(crc32(bytes)).toBe(zlibCrc32(bytes));
-        const middle = Math.min(cut, bytes.length);
-        const first = crc32(bytes, 0, middle);
-        expect(crc32(bytes, middle, bytes.length, first)).toBe(zlibCrc32(bytes));
-      }),
-    );
-  });
-
-  it('is the same with the native function, which takes the long runs', () => {
-    const bytes = Uint8Array.from({ length: 2_000 }, (_, at) => at * 7);
-    let inPieces = 0;
-    for (let at = 100; at < 1_900; at += 100) inPieces = crc32(bytes, at, at + 100, inPieces);
-    useNativeCrc32(zlibCrc32);
-    expect(crc32(bytes, 200, 1_900, crc32(bytes, 100, 200))).toBe(inPieces);
-  });
-});
 
 const EMPTY_BYTES = recordBytes(0);
 

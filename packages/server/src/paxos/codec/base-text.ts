@@ -3,6 +3,8 @@
  * `Base` tells the receiver which log entry comes next. It travels as text, together with the copy
  * (snapshots/state-transfer.ts).
  */
+import { bytesIn } from '@oxbow/sdk/internal';
+import { hex } from '@scure/base';
 import type { Base } from '../data/record.js';
 import { FieldReader } from './field-reader.js';
 import { FieldSizer, FieldWriter } from './fields.js';
@@ -23,7 +25,7 @@ export function baseToText(base: Base, timestampUs = 0): string {
   const writer = new FieldWriter();
   writer.moveTo(bytes, 0);
   put(new PartWriter(writer), base, timestampUs);
-  return [...bytes].map((byte) => byte.toString(16).padStart(2, '0')).join('');
+  return hex.encode(bytes);
 }
 
 /** Errors: `bad-snapshot` if the text is not a valid `Base`. */
@@ -36,8 +38,7 @@ export const baseFromText = (text: string): Base => read(text).base;
 export const timestampIn = (text: string): number => read(text).timestampUs;
 
 function read(text: string): { readonly base: Base; readonly timestampUs: number } {
-  const pairs = /^([0-9a-f]{2})*$/.test(text) ? text.match(/../g) ?? [] : [];
-  const fields = new FieldReader(Uint8Array.from(pairs, (pair) => parseInt(pair, 16)), 'bad-snapshot');
+  const fields = new FieldReader(bytesIn(hex, text) ?? new Uint8Array(), 'bad-snapshot');
   const version = fields.u8();
   if (version !== VERSION && version !== TIMED_VERSION) {
     fields.fail(`the base has version ${version}, this program knows ${TIMED_VERSION}`);

@@ -4,7 +4,8 @@
  * take the ledger back, so that the authors of all later updates learn of their loss.
  *
  * A mark is stored as the former value "there was no such row", with everything in the row's key.
- * So it expires, travels and is erased with the other former values.
+ * So it expires, travels and is erased with the other former values. Where a stored state has no
+ * marks, such a backup can't report the commits that have been trimmed.
  */
 import type { ReplicaId, UpdateId } from '@oxbow/sdk/internal';
 import { rowBytesOf, rowKey, rowOfFormer, tableOf } from './store-keys.js';

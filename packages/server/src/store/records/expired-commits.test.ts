@@ -1,7 +1,7 @@
 import { Tables, type CommitEntry, type Effect, type ReplicaId } from '@oxbow/sdk/internal';
 import { describe, expect, test } from 'vitest';
 import { MemoryDisk } from '../../drivers/testing/memory-disk.js';
-import { importEffect } from '../../space/import-mark.js';
+import { importEffect } from '../../space/store/import-mark.js';
 import { FirstIds } from '../../space/ledger/first-ids.js';
 import { coverageEffect } from '../../space/ledger/outcomes.js';
 import { erasureEntry } from '../../space/store/erasure.js';

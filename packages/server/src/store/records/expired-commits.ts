@@ -7,7 +7,7 @@
 import {
   decodeStoredRows, storedEntry, type CommitEntry, type KeyText, type SpaceId,
 } from '@oxbow/sdk/internal';
-import { importMarkOf } from '../../space/import-mark.js';
+import { importMarkOf } from '../../space/store/import-mark.js';
 import { isCovered, OUTCOMES } from '../../space/ledger/outcomes.js';
 import type { Expired, ExpiryAsk } from '../../space/store/state-store.js';
 import { ifReadable } from '../../space/store/stored-commits.js';

@@ -1,20 +1,7 @@
-import { crc32 } from 'node:zlib';
-import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { RowList } from './row-list.js';
-import { crcOf } from './short-crc.js';
 import { rowKey } from './store-keys.js';
 import { bytesOfRecord, sealRecord } from './store-records.js';
-
-test('the checksum of short records is that of zlib', async () => {
-  // An empty buffer may have no address, for which zlib ignores `before`. An empty view has one.
-  const bytes = fc.uint8Array({ minLength: 1, maxLength: 600, size: 'max' });
-  await fc.assert(fc.property(bytes, fc.nat(9), fc.nat(0x7fff_ffff), (all, from, half) => {
-    const [view, before] = [all.subarray(1), 2 * half + 1];
-    const to = Math.max(from, view.length - 1);
-    expect(crcOf(view, from, to, before)).toBe(crc32(view.subarray(from, to), before));
-  }));
-});
 
 const recordOf = (table: string, text: string) => {
   const key = rowKey(1, table, 'k');

@@ -2,7 +2,7 @@
  * Collects the records of rows as the bytes of one JSON list, so that a thousand rows need only one
  * string and one call of `JSON.parse`. It checks each record's checksum on the way.
  */
-import { crcOf } from './short-crc.js';
+import { crc32 } from 'node:zlib';
 import { PREFIX_BYTES, tableOf } from './store-keys.js';
 import { damaged, SEAL_CHARS, sealOfBytes, type RecordBytes } from './store-records.js';
 
@@ -10,6 +10,10 @@ const [OPENING, COMMA, CLOSING] = [0x5b, 0x2c, 0x5d];
 
 /** All lists share these bytes, because a new buffer for each space would cost what this saves. */
 let shared = Buffer.allocUnsafeSlow(0);
+
+/** `subarray` would stop at the `length` that LMDB gives to the buffers which it reuses. */
+const viewOf = (bytes: Uint8Array, from: number, to: number): Uint8Array =>
+  new Uint8Array(bytes.buffer, bytes.byteOffset + from, Math.max(0, to - from));
 
 /** Call `flush` before any other code gets a turn, because another list may overwrite the bytes. */
 export class RowList {
@@ -29,7 +33,7 @@ export class RowList {
   /** Returns the record's checksum. Errors: `store-damaged`, and those of `take`. */
   add(record: RecordBytes): number {
     const { key, keyFrom, keyTo, value, valueBytes } = record;
-    const seal = crcOf(value, SEAL_CHARS, valueBytes, crcOf(key, keyFrom, keyTo, 0));
+    const seal = crc32(viewOf(value, SEAL_CHARS, valueBytes), crc32(viewOf(key, keyFrom, keyTo)));
     if (valueBytes < SEAL_CHARS || seal !== sealOfBytes(value)) {
       throw damaged('a record does not match its checksum');
     }

@@ -10,7 +10,7 @@
  * long key is replaced by its SHA-256. The full key is in the value, so it is never read from these
  * bytes.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import type { KeyText, SpaceId } from '@oxbow/sdk/internal';
 
 export type MetaName =
@@ -140,7 +140,7 @@ function longRowKey(spaceNumber: number, table: string, row: KeyText): Buffer {
     Buffer.from(`${table}\0`),
     Buffer.from(row).subarray(0, KEY_HEAD_BYTES),
     Buffer.alloc(1),
-    createHash('sha256').update(row).digest(),
+    hash('sha256', row, 'buffer'),
   ]);
 }
 

@@ -7,8 +7,10 @@ import { commitLines } from '../../../backup/commit-lines.js';
 import { mergeRecords, type Merged } from '../../../backup/merged-state.js';
 import { pastWanted, type PastWanted } from '../../../backup/past-state.js';
 import {
-  rowLinesIn, type Lines, type SpaceDetails, type SpaceFigures, type SpacePart,
+  isUnfinishedIn, rowLinesIn, type Lines, type Listed, type SpaceDetails, type SpaceFigures,
+  type SpacePart,
 } from '../../../backup/space-figures.js';
+import { IMPORT_TABLE } from '../../../space/store/import-mark.js';
 import { SpaceLines } from '../../../space/import/row-line.js';
 import { SERVER_REPLICA } from '../../../space/running/migrate.js';
 import type { KeptCommit } from '../../../space/store/state-store.js';
@@ -60,9 +62,9 @@ export class DatabaseData {
   }
 
   /** Errors: `database-…`, `store-busy`. */
-  async listSpaces(): Promise<readonly SpaceFigures[]> {
+  async listSpaces(listed: Listed = 'all'): Promise<readonly SpaceFigures[]> {
     const { snapshot, close } = await this.#snapshot();
-    const all = await figuresIn(snapshot, null).finally(close);
+    const all = await figuresIn(snapshot, null, listed).finally(close);
     return all.map(({ commits: _, keptCommits: __, ...figures }) => figures);
   }
 
@@ -113,8 +115,11 @@ export class DatabaseData {
 }
 
 /** By name. A deleted space is left out until somebody writes to it again. */
-async function figuresIn(snapshot: Snapshot, only: SpaceId | null): Promise<readonly Figures[]> {
+async function figuresIn(
+  snapshot: Snapshot, only: SpaceId | null, listed: Listed = 'all',
+): Promise<readonly Figures[]> {
   const s = snapshot.schema;
+  const importing = await importingIn(snapshot, only);
   const all: Figures[] = [];
   const pages = snapshot.pages<Omit<Figures, 'changedAt'> & { us: number; last: string }>(`
     select space, rows, bytes, "keptBytes", commits, us, (
@@ -132,15 +137,31 @@ async function figuresIn(snapshot: Snapshot, only: SpaceId | null): Promise<read
         max(csn) as commits, max(us) as us
       from ${s}.commit c where c.space = s.space
     ) as kept
-    where ($1::text is null or space = $1) and (deleted is null or rows > 0) and "keptCommits" > 0
-    order by space`, [only, SERVER_REPLICA], 'last');
+    where ($1::text is null or space = $1) and "keptCommits" > 0
+      and ${listed === 'all' ? '(deleted is null or rows > 0 or space = any($3))' : 'space = any($3)'}
+    order by space`, [only, SERVER_REPLICA, [...importing]], 'last');
   for await (const page of pages) {
     for (const { last, us, commits, ...figures } of page) {
       const { at } = headOf({ csn: commits, timestampUs: us, entry: last });
-      all.push({ ...figures, changedAt: new Date(at).toISOString(), commits });
+      const closed = importing.has(figures.space) && { isImporting: true } as const;
+      all.push({ ...figures, changedAt: new Date(at).toISOString(), commits, ...closed });
     }
   }
   return all;
+}
+
+async function importingIn(snapshot: Snapshot, only: SpaceId | null): Promise<ReadonlySet<string>> {
+  const s = snapshot.schema;
+  const importing = new Set<string>();
+  // The limit makes PostgreSQL look up each space's mark in the index, instead of reading all rows.
+  const pages = snapshot.pages<{ space: string; value: string }>(`
+    select space, value from ${s}.space s, lateral (
+      select value from ${s}.row r where r.space = s.space and tbl = $2 and value is not null limit 1
+    ) as mark where $1::text is null or space = $1`, [only, IMPORT_TABLE]);
+  for await (const page of pages) {
+    for (const { space, value } of page) if (isUnfinishedIn(value)) importing.add(space);
+  }
+  return importing;
 }
 
 async function commitsIn(

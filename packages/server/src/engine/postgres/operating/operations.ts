@@ -2,7 +2,7 @@
 import type { OxbowError, SpaceId } from '@oxbow/sdk/internal';
 import type { WholeSnapshot } from '../../../backup/cluster-data.js';
 import type { PastWanted } from '../../../backup/past-state.js';
-import type { Lines, SpaceFigures, SpacePart } from '../../../backup/space-figures.js';
+import type { Lines, Listed, SpaceFigures, SpacePart } from '../../../backup/space-figures.js';
 import { splitVersion } from '../../../cluster/app-version.js';
 import type { NodeErased, Command, CommandResult, SpaceCommand } from '../../../cluster/command.js';
 import type { DatabaseNode, DatabaseStatus } from '../../../cluster/status/database-status.js';
@@ -129,8 +129,8 @@ export class OperatedEngine extends PostgresEngine implements Engine {
     return { kind: 'given', ...await this.#data.backup(past) };
   }
 
-  listSpaces(): Promise<readonly SpaceFigures[]> {
-    return this.#data.listSpaces();
+  listSpaces(listed?: Listed): Promise<readonly SpaceFigures[]> {
+    return this.#data.listSpaces(listed);
   }
 
   readSpace(space: SpaceId, part: SpacePart): Promise<Lines | undefined> {

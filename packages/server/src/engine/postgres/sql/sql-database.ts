@@ -2,7 +2,7 @@
  * The `Database` on PostgreSQL. A node has at most four connections: one for batches, one for
  * partitions and loans, and two for reading and tidying up. Files get a fifth if they are here.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import type { QueryResultRow } from 'pg';
 import { FORM_TABLE, invariant, type SpaceId } from '@oxbow/sdk/internal';
 import { AFTER_MARKS } from '../../../store/records/commit-marks.js';
@@ -115,7 +115,7 @@ export class SqlDatabase implements Database {
     this.#lanes = [this.#writer, this.#owners, this.#readers, this.files];
     // Behind a pooler, a name may find what another client has prepared. It must be the same text.
     this.#names = new Map([this.#sql.write, this.#sql.writeWithPast].map((text) =>
-      [text, `oxbow_${createHash('sha256').update(text).digest('hex').slice(0, 32)}`]));
+      [text, `oxbow_${hash('sha256', text).slice(0, 32)}`]));
   }
 
   meta(done: Done<{ readonly meta: Meta; readonly present: Lineage }>): void {

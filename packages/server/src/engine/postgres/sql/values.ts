@@ -2,7 +2,7 @@
  * Values as the statements take them. Arrays are in PostgreSQL's binary form, because escaping them
  * as text would take most of a node's time for a batch. `pg` sends a `Buffer` as it is.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import type { KeyText } from '@oxbow/sdk/internal';
 
 const KEY_BYTES_MAX = 1024;
@@ -15,8 +15,8 @@ const KEY_HEAD_BYTES = 992;
 export function keyBytes(key: KeyText): Buffer {
   const bytes = Buffer.from(key);
   if (bytes.length <= KEY_BYTES_MAX) return bytes;
-  const hash = createHash('sha256').update(bytes).digest();
-  return Buffer.concat([bytes.subarray(0, KEY_HEAD_BYTES), Buffer.alloc(1), hash]);
+  const digest = hash('sha256', bytes, 'buffer');
+  return Buffer.concat([bytes.subarray(0, KEY_HEAD_BYTES), Buffer.alloc(1), digest]);
 }
 
 const TYPE = { bool: 16, bytea: 17, bigint: 20, text: 25 } as const;

@@ -49,5 +49,8 @@ test.skipIf(isLeftOut('pgbouncer'))('a test that is killed leaves neither a serv
   expect(existsSync(data)).toBe(true);
   child.kill('SIGKILL');
   await expect.poll(() => existsSync(data)).toBe(false);
-  for (const url of [direct, pooled]) await expect(query(url, 'select')).rejects.toThrow('ECONNREFUSED');
+  // The programs end independently of the shell that removes the files.
+  for (const url of [direct, pooled]) {
+    await expect.poll(() => query(url, 'select').catch(String)).toContain('ECONNREFUSED');
+  }
 });
