@@ -179,7 +179,7 @@ export async function liveWholeLife(app: MadeApp): Promise<void> {
   await setOffline(laptop, false);
   await laptop.getByText('You were removed from “Choir”.').waitFor();
   await laptop.getByText('1 change cannot be sent').waitFor();
-  await (await eachChange(laptop)).getByText('title: Too late').waitFor();
+  await (await eachChange(laptop)).getByText('Add “Too late”.').waitFor();
   await shoot(laptop, 'lost-work');
   await pressAndAnswer(laptop, 'Discard', 'accept');
   await mustShow(laptop, `${ZOLTAN.name} · Online`);

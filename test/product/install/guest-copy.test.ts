@@ -26,6 +26,7 @@ const storage = () => indexedDb(`${app.name}-guest`);
 /** Ann has an account, and has also worked as a guest on this device. */
 async function start(changeMore = async (_guest: Awaited<ReturnType<typeof openGuest>>) => {}) {
   const items = new Map<string, string>();
+  vi.stubGlobal('window', globalThis);
   vi.stubGlobal('localStorage', {
     getItem: (key: string) => items.get(key) ?? null, setItem: items.set.bind(items), removeItem: items.delete.bind(items),
   });

@@ -75,7 +75,7 @@ test.each(['npm', 'pnpm'] as const)('%s installs both packages and the command f
   // pnpm would compile once for each package. It gets the compiler's output, which saves a minute.
   await cloneWithChanges(manager === 'pnpm' ? ['packages/sdk/dist', 'packages/server/dist'] : []);
   const project = bench.project(`git-${manager}`, FILES);
-  const [command = 'false'] = new RegExp(`^${manager} \\w+ '?git\\+.*`, 'm').exec(guide) ?? [];
+  const [command = 'false'] = new RegExp(`^${manager} \\w+ (--\\S+ )?'?git\\+.*`, 'm').exec(guide) ?? [];
   await bench.run(project, 'sh', '-c', command);
   await mustWork(project, manager);
 }, INSTALL_MS);

@@ -46,7 +46,7 @@ test.each([['gzip, deflate, br', 'br'], ['gzip', 'gzip'], ['identity', null]])('
   const { get } = await serve();
   const response = await get('/assets/app-1.js', { 'accept-encoding': accepted });
   expect(response.headers.get('content-encoding')).toBe(encoding);
-  expect(response.headers.get('content-type')).toBe('text/javascript');
+  expect(response.headers.get('content-type')).toBe('text/javascript; charset=utf-8');
   expect(await response.text()).toBe('The script');
 });
 

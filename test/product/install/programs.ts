@@ -20,7 +20,7 @@ export type Manager = typeof MANAGERS[number];
 /** The makers of pnpm and bun publish their programs in one package for each platform. */
 const PNPM = `@pnpm/exe.${process.platform}-${process.arch}`;
 const BUN = `@oven/bun-${process.platform}-${process.arch === 'arm64' ? 'aarch64' : process.arch}`;
-const VERSIONS = { [PNPM]: '12.30.1', [BUN]: '1.5.0', yarn: '1.22.22', '@yarnpkg/cli-dist': '4.19.0' };
+const VERSIONS = { [PNPM]: '12.32.0', [BUN]: '1.5.0', yarn: '1.22.22', '@yarnpkg/cli-dist': '4.19.0' };
 const PROGRAMS = {
   pnpm: `${PNPM}/pnpm`, bun: `${BUN}/bin/bun`,
   'yarn-classic': 'yarn/bin/yarn.js', yarn: '@yarnpkg/cli-dist/bin/yarn.js',

@@ -1,12 +1,16 @@
 /** The starter's share links on a real server. together.ts opens one in a browser. */
 import { randomUUID } from 'node:crypto';
+import { rmSync, writeFileSync } from 'node:fs';
 import { acceptInvitation, createInvitation, foundWorkspace, homeSpace, workspaceSpace } from '@oxbow/sdk/workspaces';
 import { expect, test } from 'vitest';
-import { endAllLinks, endAllLinksInFolder } from '../../../packages/create-oxbow/template/server/share-links.js';
+import { endAllLinks } from '../../../packages/create-oxbow/template/server/share-links.js';
 import { visitorOf } from '../../../packages/create-oxbow/template/src/sharing/visitor.js';
 import app from '../../../packages/create-oxbow/template/src/app/app.js';
 import { rightsOf, teamSpace } from '../../../packages/create-oxbow/template/src/app/base.js';
 import { visitorId } from '../../../packages/create-oxbow/template/src/sharing/code.js';
+import { restoreData } from '../../../packages/server/src/backup/backup-data.js';
+import { EmptiedTables } from '../../../packages/server/src/backup/emptied-tables.js';
+import { giveThrough, importFile, type Give } from '../../../packages/server/src/cli/import/import-file.js';
 import { PATIENT, Stage } from '../../shared/stage/stage.js';
 
 /** Ann and Ben are the admins of a workspace with one job. */
@@ -107,15 +111,32 @@ test('the links in restored data end before its server starts, and the lost work
   await (await ann.open(teamSpace(id))).mutate.add({ id: 'cake', title: 'Bake a cake' }).until('decided');
   ann.goOffline();
   ben.goOffline();
-  await stage.restore(backup, '--recover');
   await stage.stop();
+  rmSync(stage.data, { recursive: true });
 
-  expect(await endAllLinksInFolder(stage.data)).toBe(1);
+  const emptied = await EmptiedTables.in(backup, ['shareLink']);
+  expect(emptied.rows).toBe(1);
+  await restoreData(backup, stage.data, undefined, { mode: 'recover', emptied });
   await stage.restart();
   await (await visit(inBackup)).mustBeOut();
   ann.goOnline();
   const team = await (await stage.device('ben')).open(teamSpace(id));
   await expect.poll(() => team.query((tx) => tx.job.has('cake')), PATIENT).toBe(true);
+});
+
+test('endAllLinks names a space that an import keeps closed, and ends the links of the others', async () => {
+  const { stage, share, visit } = await start();
+  const vic = await visit(await share());
+  await vic.mustSee();
+  const file = `${stage.data}.jsonl`;
+  writeFileSync(file, JSON.stringify({ space: '{0}', table: 'workspace', row: { id: '0', name: 'Half' } }));
+  const give = giveThrough({ url: stage.url, adminTokenFile: stage.accessFlags.at(-1) });
+  const stopping: Give = (space, command) =>
+    (command.step === 'end' ? Promise.reject(new Error('killed')) : give(space, command));
+  await expect(importFile(file, {}, stopping)).rejects.toThrow('killed');
+
+  await expect(endAllLinks({ url: stage.url, token: 'backend' })).rejects.toThrow('{0} (space-importing)');
+  await vic.mustBeOut();
 });
 
 test('a token that is no whole link is left to the accounts', () => {

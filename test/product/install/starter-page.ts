@@ -183,7 +183,7 @@ export const stored = (page: Page): Promise<string> => page.evaluate(async () =>
 
 export const job = (page: Page, title: string): Locator => page.getByRole('listitem').filter({ hasText: title });
 
-const BEHIND_MORE = ['Edit', 'New shift', 'Done', 'Give back', 'Move up', 'Remove'];
+const BEHIND_MORE = ['Edit', 'New shift', 'Done', 'Give back', 'Free the job', 'Move up', 'Remove'];
 
 export async function click(page: Page, title: string, name: string): Promise<void> {
   const button = job(page, title).getByRole('button', { name, exact: true });

@@ -10,6 +10,7 @@ const withMutation = (name: string, changes: string): Edit => ['app.ts', '    gi
       apply: (tx, { id }) => tx.job.update(id, ${changes}),
     }),
     giveBack:`];
+const withSentence = (name: string): Edit => ['sentences.ts', '  giveBack:', `  ${name}: () => 'Change the flag.',\n  giveBack:`];
 const withButton = (name: string, label: string): Edit =>
   ['JobRow.tsx', '{owner !== null &&', `<button onClick={() => team.mutate.${name}({ id })}>${label}</button>\n{owner !== null &&`];
 
@@ -25,7 +26,7 @@ export const RELEASES: readonly StarterRelease[] = [
   {
     edits: [
       ['app.ts', '  rank: z.string(),', '  rank: z.string(),\n  isUrgent: z.boolean().optional(),'],
-      withMutation('flag', '{ isUrgent: true }'), withButton('flag', "{job.isUrgent ? 'Urgent' : 'Flag'}"),
+      withMutation('flag', '{ isUrgent: true }'), withSentence('flag'), withButton('flag', "{job.isUrgent ? 'Urgent' : 'Flag'}"),
     ],
     refusal: "The mutation 'flag' is new",
     cure: [['app.ts', 'version: 1,', 'version: 2,']],
@@ -39,7 +40,7 @@ export const RELEASES: readonly StarterRelease[] = [
       ['Shifts.tsx', 'job.title', 'job.label'], ['forms.ts', "'title'", "'label'"],
       ['JobForm.tsx', '{ title, due', '{ label: title, due'], ['JobForm.tsx', "set('title'", "set('label'"],
       ['JobForm.tsx', '"title" now={job?.title}', '"label" now={job?.label}'], ['copy.ts', 'id, title', 'id, label'],
-      ['app.test.ts', 'title:', 'label:'],
+      ['app.test.ts', 'title:', 'label:'], ['sentences.ts', 'title', 'label'], ['JobForm.tsx', 'job?.title', 'job?.label'],
     ],
     refusal: "The field 'job.title' is gone",
     cure: [
@@ -57,7 +58,7 @@ const tables =`],
   // Version 4 has another mutation, and a bug that makes the server reject every new job.
   {
     edits: [
-      withMutation('unflag', '{ isUrgent: false }'), withButton('unflag', 'Unflag'),
+      withMutation('unflag', '{ isUrgent: false }'), withSentence('unflag'), withButton('unflag', 'Unflag'),
       ['app.ts', 'add: mutation({', 'add: mutation({ server: { after: (_tx, { label }) => void JSON.parse(label) },'],
     ],
     refusal: "The mutation 'unflag' is new",

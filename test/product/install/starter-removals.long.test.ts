@@ -30,9 +30,9 @@ test.each([['guests', [GUESTS]], ['links', [LINKS]], ['both', [GUESTS, LINKS]]])
   const compiler = join(root, 'node_modules/typescript-7/bin/tsc');
   const flags = ['--noUnusedLocals', '--types', 'node,vite/client', '--customConditions', 'oxbow-source'];
   const { stdout } = spawnSync(process.execPath, [compiler, ...flags], { cwd: folder, encoding: 'utf8' });
-  // Only an installed app has `libsql` and the types of the service worker's module.
+  // Only an installed app has the types of the service worker's module.
   const errors = stdout.split('\n').filter((line) => /^(src|server)\//.test(line));
-  const isOfMissingPackage = (line: string) => /module 'libsql'|^src\/frame\/NewVersion\.tsx.* TS(2307|7006)/.test(line);
+  const isOfMissingPackage = (line: string) => /^src\/frame\/NewVersion\.tsx.* TS(2307|7006)/.test(line);
   expect(errors.some(isOfMissingPackage), stdout).toBe(true);
   expect(errors.filter((line) => !isOfMissingPackage(line))).toEqual([]);
 }, 120_000);

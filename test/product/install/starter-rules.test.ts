@@ -57,7 +57,7 @@ test('no mutation changes a job that is done, and neither does an undo', async (
   text.splice(0, 0, 'For 40 people');
   const { mutate } = bob.team;
   const late = [
-    text.flush(), edited.undo(), mutate.giveBack({ id }), mutate.take({ id: 'cake' }), mutate.attach({ id }),
+    text.flush(), edited.undo(), mutate.giveBack({ id }), mutate.take({ id: 'cake' }), mutate.attach({ id, replaces: { file: 'plan', name: 'Plan' } }),
     mutate.move({ id, before: 'cake' }), mutate.remove({ id }), mutate.restore({ id }),
   ];
   text.close();
@@ -133,6 +133,70 @@ test('a shift needs a job that is not done, and only an admin deletes it', async
 
   expect(refused.map(({ outcome }) => outcome)).toMatchObject([{ code: 'reference-missing' }, { code: 'managers-only' }, { code: 'locked' }]);
   expect(ann.team.query((tx) => tx.shift.all())).toMatchObject([{ id: 'early' }]);
+});
+
+test('a file is neither replaced nor removed by somebody who has not seen it', async () => {
+  const { ann, bob, settle } = await startTeam();
+  const id = 'hall';
+  ann.team.mutate.add({ id, title: 'Hall' });
+  await settle();
+  bob.replica.goOffline();
+  const late = [bob.team.mutate.attach({ id, attachment: { file: 'stage', name: 'Stage' } }), bob.team.mutate.attach({ id, replaces: { file: 'stage', name: 'Stage' } })];
+  await ann.team.mutate.attach({ id, attachment: { file: 'plan', name: 'Plan' } }).until('committed');
+  bob.replica.goOnline();
+  await settle();
+  expect(late.map(({ outcome }) => outcome)).toMatchObject(late.map(() => ({ detail: '“Hall” has got the file “Plan” meanwhile.' })));
+
+  await bob.team.mutate.attach({ id, replaces: { file: 'plan', name: 'Plan' } }).until('committed');
+  expect(bob.team.query((tx) => tx.job.get(id))).not.toHaveProperty('attachment');
+});
+
+test('only an admin frees the job of a removed member, and not once it has a new owner', async () => {
+  const server = await testServer({ app, rights: rightsOf });
+  onTestFinished(server.close);
+  await addMembers(server);
+  const teamOf = async (user: string) => (await server.device(user)).open(TEAM);
+  const ann = await teamOf('ann');
+  const bob = await teamOf('bob');
+  const cid = await teamOf('cid');
+  const id = 'hall';
+  cid.mutate.add({ id, title: 'Hall' });
+  await cid.mutate.take({ id }).until('committed');
+  await (await server.backend()).transact([PEOPLE], { id: 'removal' }, (tx) => {
+    tx.in(PEOPLE).member.update('ann', { role: 'admin' });
+    tx.in(PEOPLE).member.delete('cid');
+  });
+
+  expect(await bob.mutate.free({ id, owner: 'cid' }).until('decided')).toMatchObject({ code: 'managers-only' });
+  await ann.mutate.free({ id, owner: 'cid' }).until('committed');
+  await bob.mutate.take({ id }).until('committed');
+  expect(await ann.mutate.free({ id, owner: 'cid' }).until('decided')).toMatchObject({ code: 'taken' });
+});
+
+test('taking a job twice does not blame somebody else', async () => {
+  const { ann } = await startTeam();
+  ann.team.mutate.add({ id: 'hall', title: 'Hall' });
+  ann.team.mutate.take({ id: 'hall' });
+  expect(await ann.team.mutate.take({ id: 'hall' }).until('decided')).toMatchObject({ detail: 'You had already taken “Hall”.' });
+});
+
+test('giving a job back twice is no conflict, unless it has got a new owner', async () => {
+  const { ann, bob } = await startTeam();
+  const id = 'hall';
+  ann.team.mutate.add({ id, title: 'Hall' });
+  ann.team.mutate.take({ id });
+  ann.team.mutate.giveBack({ id });
+  expect(await ann.team.mutate.giveBack({ id }).until('decided')).toMatchObject({ kind: 'applied' });
+
+  await bob.team.mutate.take({ id }).until('committed');
+  const late = await ann.team.mutate.giveBack({ id }).until('decided');
+  expect(late).toMatchObject({ detail: '“Hall” has got a new owner in the meantime.' });
+});
+
+test('nobody is said to have removed a job that the server never had, or has lost in a restore', async () => {
+  const { ann } = await startTeam();
+  const outcome = await ann.team.mutate.take({ id: 'lost' }).until('decided');
+  expect(outcome).toMatchObject({ detail: 'The job is not in the list.' });
 });
 
 test('the task that announces a job finds it in a space that the backend has not opened', async () => {

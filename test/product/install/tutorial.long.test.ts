@@ -160,7 +160,11 @@ async function editAndReload({ tutorial, ann, ben }: Reader, heading: string): P
   const reloads = [ann, ben].map((page) => page.waitForEvent('load'));
   tutorial.edit(heading);
   await Promise.all(reloads);
-  for (const page of [ann, ben]) await mustShow(page, '.* · Online');
+  for (const page of [ann, ben]) {
+    await mustShow(page, '.* · Online');
+    // React can miss the hot update of a component that it is just rendering for the first time.
+    await page.getByRole('heading', { name: 'Who does what?' }).waitFor();
+  }
 }
 
 async function spend(page: Page, title: string, euros: number): Promise<void> {

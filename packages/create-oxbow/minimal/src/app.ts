@@ -1,5 +1,5 @@
 import { defineApp, mutation, table } from '@oxbow/sdk';
-import { z } from 'zod';
+import * as z from 'zod';
 
 const Booking = z.object({
   id: z.string(),

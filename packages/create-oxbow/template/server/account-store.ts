@@ -1,22 +1,19 @@
 /** Stores the accounts. The secret signs the cookies and encrypts the key that signs tokens. */
 import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
 import { createDatabasePool } from '@oxbow/server';
 import type { BetterAuthOptions } from 'better-auth';
-import { PostgresDialect, SqliteDialect } from 'kysely';
-import Sqlite from 'libsql';
+import { PostgresDialect } from 'kysely';
 import { ACCOUNTS } from './data-folder.ts';
-import { lockingBeforeWrites } from './sqlite-writes.ts';
 
 export type AccountStore = Pick<BetterAuthOptions, 'secret' | 'database'>;
 
 export function storeInFolder(folder: string, secret: string): AccountStore {
-  const database = new Sqlite(join(folder, ACCOUNTS));
   // A write has to wait while a backup copies the file.
-  database.exec('pragma busy_timeout = 5000');
+  const database = new DatabaseSync(join(folder, ACCOUNTS), { timeout: 5000 });
   // Otherwise a deleted account would stay in the unused parts of the file.
   database.exec('pragma secure_delete = on');
-  const dialect = new SqliteDialect({ database: lockingBeforeWrites(database) });
-  return { secret, database: { dialect, type: 'sqlite', transaction: true } };
+  return { secret, database };
 }
 
 export function storeInPostgres(url: string, secret: string): AccountStore {

@@ -1,6 +1,6 @@
 /** The folder that holds all of the app's data, unless ENGINE names a database. */
 import { randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { tryLock } from './folder-lock.ts';
 
@@ -31,10 +31,25 @@ export function openDataFolder(folder: string): { secret: string; adminToken: st
         'Copy that file back from any of your backups.',
     );
   }
+  mustHaveAccounts(folder);
   return {
     secret: readOrGenerate(secretFile),
     adminToken: readOrGenerate(join(folder, ADMIN_TOKEN_FILE)),
   };
+}
+
+/**
+ * The first start creates the secret, the accounts and the rows, in that order. SQLite takes a
+ * missing or empty file for a new database, whose backups would then replace the good ones.
+ */
+export function mustHaveAccounts(folder: string): void {
+  const file = join(folder, ACCOUNTS);
+  const hasRun = [SECRET_FILE, SYNC].every((name) => existsSync(join(folder, name)));
+  if (!hasRun || statSync(file, { throwIfNoEntry: false })?.size) return;
+  throw new Error(
+    `There are rows, but ${file} is missing or empty, so nobody could sign in. ` +
+      'Copy that file back from your newest backup, or see "Lost accounts" in reference/backups.md.',
+  );
 }
 
 function readOrGenerate(file: string): string {

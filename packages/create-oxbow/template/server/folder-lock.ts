@@ -3,7 +3,9 @@
  * SQLite can, even between containers, and the system releases the lock when its process dies.
  */
 import { join } from 'node:path';
-import Sqlite from 'libsql';
+import { DatabaseSync } from 'node:sqlite';
+
+const SQLITE_BUSY = 5;
 
 const STATEMENTS = {
   shared: 'begin; select * from sqlite_master',
@@ -15,15 +17,16 @@ const held: unknown[] = [];
 
 /** Locks the folder until this process ends. Returns false if another process is in the way. */
 export function tryLock(folder: string, mode: keyof typeof STATEMENTS): boolean {
-  const database = new Sqlite(join(folder, 'in-use'));
+  // In its defensive mode, SQLite would keep its journal.
+  const database = new DatabaseSync(join(folder, 'in-use'), { timeout: 200, defensive: false });
   try {
     // Nothing is ever written, so locking needs no journal, and works on a full disk.
-    database.exec(`pragma busy_timeout = 200; pragma journal_mode = off; ${STATEMENTS[mode]}`);
+    database.exec(`pragma journal_mode = off; ${STATEMENTS[mode]}`);
     held.push(database);
     return true;
   } catch (error) {
     database.close();
-    if (error instanceof Error && 'code' in error && error.code === 'SQLITE_BUSY') return false;
+    if (error instanceof Error && 'errcode' in error && error.errcode === SQLITE_BUSY) return false;
     throw error;
   }
 }

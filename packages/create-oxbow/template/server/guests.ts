@@ -2,7 +2,7 @@
  * Gives a new account the ID of the guest who signs up, so that none of their work has to move.
  * The ID is the hash of a secret that only the guest's browser knows, as in src/guest/start.ts.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import type { BetterAuthOptions } from 'better-auth';
 import { createAuthMiddleware } from 'better-auth/api';
 import { wasDeleted } from './lost-accounts.ts';
@@ -11,7 +11,7 @@ const NEVER = new Date('9999-01-01');
 
 function guestIdOf(headers: Headers | undefined): string | undefined {
   const secret = headers?.get('x-guest-secret');
-  return secret ? createHash('sha256').update(secret).digest('hex').slice(0, 32) : undefined;
+  return secret ? hash('sha256', secret).slice(0, 32) : undefined;
 }
 
 export const guestHooks = {
@@ -34,8 +34,9 @@ export const guestHooks = {
   hooks: {
     after: createAuthMiddleware(async ({ path, headers, context }) => {
       const id = guestIdOf(headers);
-      if (path !== '/sign-up/email' || id === undefined || context.returned instanceof Error)
-        return;
+      if (path !== '/sign-up/email' || id === undefined || context.returned instanceof Error) {
+        return undefined;
+      }
       // A secret works only once, so that nobody can take over the ID of a deleted account.
       const identifier = `guest:${id}`;
       await context.internalAdapter.createVerificationValue({
@@ -44,7 +45,7 @@ export const guestHooks = {
         expiresAt: NEVER,
       });
       // The ID in the answer would reveal whether the address had an account already.
-      if (!context.newSession) return { token: null, user: null };
+      return context.newSession ? undefined : { token: null, user: null };
     }),
   },
 } satisfies BetterAuthOptions;

@@ -2,33 +2,11 @@
  * Serves the built page from memory. `npm run build` empties and refills its folder while this
  * server runs, and visitors must keep getting the page that matches the server until it restarts.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { extname, join, sep } from 'node:path';
-
-/** If you put another kind of file into public/, add its type here. */
-const TYPES: Record<string, string> = {
-  '.avif': 'image/avif',
-  '.css': 'text/css',
-  '.gif': 'image/gif',
-  '.html': 'text/html; charset=utf-8',
-  '.ico': 'image/x-icon',
-  '.jpeg': 'image/jpeg',
-  '.jpg': 'image/jpeg',
-  '.js': 'text/javascript',
-  '.json': 'application/json',
-  '.mjs': 'text/javascript',
-  '.pdf': 'application/pdf',
-  '.png': 'image/png',
-  '.svg': 'image/svg+xml',
-  '.txt': 'text/plain; charset=utf-8',
-  '.wasm': 'application/wasm',
-  '.webmanifest': 'application/manifest+json',
-  '.webp': 'image/webp',
-  '.woff2': 'font/woff2',
-  '.xml': 'application/xml',
-};
+import { contentType } from 'mime-types';
 
 /** The build has compressed the files, and has given the copies these endings. */
 const ENCODINGS = [
@@ -67,7 +45,7 @@ export function pageFiles(folder: string) {
       return;
     }
     if (encoding) response.setHeader('content-encoding', encoding.name);
-    response.setHeader('content-type', TYPES[extname(path)] ?? 'application/octet-stream');
+    response.setHeader('content-type', contentType(extname(path)) || 'application/octet-stream');
     response.setHeader('content-length', file.bytes.length);
     response.end(file.bytes);
   };
@@ -80,7 +58,7 @@ function readFiles(folder: string): Map<string, PageFile> {
     const isHidden = /\/\.(?!well-known\/)/.test(path);
     if (isHidden || !statSync(join(folder, name)).isFile()) continue;
     const bytes = readFileSync(join(folder, name));
-    files.set(path, { bytes, etag: `"${createHash('sha256').update(bytes).digest('base64url')}"` });
+    files.set(path, { bytes, etag: `"${hash('sha256', bytes, 'base64url')}"` });
   }
   return files;
 }

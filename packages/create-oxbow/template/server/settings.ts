@@ -2,13 +2,17 @@
  * The environment variables of the server and of its backups, which operate/deploy.md in the manual
  * explains. The file .env supplies those that are not set.
  */
-import { existsSync, readFileSync } from 'node:fs';
-import { parseEnv } from 'node:util';
+import { lstatSync, readFileSync } from 'node:fs';
+import { readEnvFile } from './env-file.ts';
 
-if (existsSync('.env')) {
-  // TextDecoder drops the byte order mark with which some editors begin a file.
-  const saved = parseEnv(new TextDecoder().decode(readFileSync('.env')));
+try {
+  // A link to a missing file counts as a file, so that it is reported.
+  const exists = lstatSync('.env', { throwIfNoEntry: false }) !== undefined;
+  const saved = exists ? readEnvFile(readFileSync('.env')) : {};
   for (const [name, value] of Object.entries(saved)) process.env[name] ??= value;
+} catch (error) {
+  console.error(`Correct the file .env. ${error instanceof Error ? error.message : error}`);
+  process.exit(1);
 }
 
 export const { PORT = '3000', HOST = 'localhost', PROXIES, SMTP_URL, MAIL_FROM } = process.env;

@@ -1,7 +1,7 @@
 /** The public HTTP server in production. It serves sync, accounts, a health check and the page. */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { join } from 'node:path';
-import type { OxbowServer } from '@oxbow/server';
+import { isWebSocketUpgrade, type OxbowServer } from '@oxbow/server';
 import { pageFiles } from './page-files.ts';
 
 type Middleware = (request: IncomingMessage, response: ServerResponse, next: () => void) => void;
@@ -25,7 +25,8 @@ export function createWebServer(sync: OxbowServer, accountRoutes: Middleware): S
     accountRoutes(request, response, () => page(request, response));
   }
 
-  const web = createServer({ keepAliveTimeout: KEEP_ALIVE_MS }, (request, response) => {
+  const options = { keepAliveTimeout: KEEP_ALIVE_MS, shouldUpgradeCallback: isWebSocketUpgrade };
+  const web = createServer(options, (request, response) => {
     route(request, response).catch((error: unknown) => {
       console.error(error);
       response.destroy();

@@ -2,9 +2,9 @@
 import { mkdirSync, statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import Sqlite from 'libsql';
+import { DatabaseSync } from 'node:sqlite';
 import { createTransport } from 'nodemailer';
-import { ACCOUNTS } from '../data-folder.ts';
+import { ACCOUNTS, mustHaveAccounts } from '../data-folder.ts';
 import { tryLock } from '../folder-lock.ts';
 import { BACKUPS, BACKUPS_KEPT, DATA } from '../settings.ts';
 import { MAIL_FROM, OPERATOR_EMAIL, ORIGIN, SMTP_URL } from '../settings.ts';
@@ -27,7 +27,7 @@ export async function backUp(): Promise<void> {
     lockBackups();
     const flags = [`--backups-kept=${BACKUPS_KEPT}`, `--admin-token-file=${TOKEN_SOURCE}`];
     const result = await oxbow(['app', 'backup', ...flags, ...APP_FLAGS], { onErrors });
-    if (result === 'damaged') throw new Error('The backup is not complete.');
+    if (result === 'damaged') throw new Error('The backup is incomplete or failed its trial.');
   } catch (error) {
     if (CAN_MAIL) await mailOperator(`${errors}\n${String(error)}`);
     throw error;
@@ -47,12 +47,12 @@ export function lockBackups(): void {
 
 /** A plain copy of a database that is in use could be corrupt. */
 export function saveAccounts(backup: string): void {
+  mustHaveAccounts(DATA);
   const file = join(DATA, ACCOUNTS);
   // Opening a missing database would create an empty one.
   statSync(file);
-  const database = new Sqlite(file);
+  const database = new DatabaseSync(file, { timeout: 30_000 });
   try {
-    database.exec('pragma busy_timeout = 30000');
     database.prepare('vacuum into ?').run(join(backup, ACCOUNTS));
   } finally {
     database.close();

@@ -15,6 +15,9 @@ const EXIT_DAMAGED = 2;
 /** What a backup has besides the rows and the uploads. If you keep more files in DATA, add them. */
 const OWN_FILES = [ACCOUNTS, SECRET_FILE, ADMIN_TOKEN_FILE];
 
+/** A backup has the share links that were revoked after it, so a restore ends them all. */
+const EMPTIED_TABLES = ['shareLink'];
+
 /** The flags of `oxbow app`. The hook is this program, whose main.ts has the two steps. */
 export const APP_FLAGS = [
   `--folder=${DATA}`,
@@ -22,6 +25,7 @@ export const APP_FLAGS = [
   `--identity=${SECRET_FILE}`,
   `--hook=${process.argv[1]}`,
   ...OWN_FILES.map((name) => `--include=${name}`),
+  ...EMPTIED_TABLES.map((name) => `--empty-tables=${name}`),
 ];
 
 export const TOKEN_SOURCE = ADMIN_TOKEN ? 'env:ADMIN_TOKEN' : join(DATA, ADMIN_TOKEN_FILE);

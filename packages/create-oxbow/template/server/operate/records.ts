@@ -1,9 +1,9 @@
 /** Reads the accounts, and the workspaces in the running app and in its backups. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
 import { homeSpace, workspaceSpace } from '@oxbow/sdk/workspaces';
 import type { FormerWorkspaceRow, MemberRow, WorkspaceRow } from '@oxbow/sdk/workspaces';
-import Sqlite from 'libsql';
 import { ROLES, type Role } from '../../src/app/base.ts';
 import { ACCOUNTS } from '../data-folder.ts';
 import { BACKUPS, DATA } from '../settings.ts';
@@ -19,12 +19,11 @@ export function findAccount(addressOrId: string): Account | undefined {
   const file = join(DATA, ACCOUNTS);
   // Opening a missing database would create an empty one.
   if (!existsSync(file)) throw new Error(`There are no accounts in ${DATA}. Check DATA in .env.`);
-  const database = new Sqlite(file);
+  const database = new DatabaseSync(file, { timeout: 30_000 });
   try {
-    database.exec('pragma busy_timeout = 30000');
     const query = database.prepare('select id, name, email from user where email = ? or id = ?');
     // reason: these are the columns of the query.
-    return query.all(addressOrId.toLowerCase(), addressOrId)[0] as Account | undefined;
+    return query.get(addressOrId.toLowerCase(), addressOrId) as Account | undefined;
   } finally {
     database.close();
   }
@@ -72,22 +71,29 @@ async function ask<Line>(args: string[], backup: string | undefined): Promise<Li
   return linesIn(output).map((line) => JSON.parse(line));
 }
 
-const listings = new Map<string | undefined, string[]>();
+interface Listed {
+  space: string;
+  rows: number;
+  /** An unfinished import keeps the space closed, so its rows cannot be read. */
+  isImporting?: true;
+}
 
-/** Returns the names of the spaces that have rows. */
-export async function spacesIn(backup: string | undefined): Promise<string[]> {
-  let names = listings.get(backup);
-  if (names === undefined) {
-    const all = await ask<{ space: string; rows: number }>(['list', '--json'], backup);
-    names = all.filter(({ rows }) => rows > 0).map(({ space }) => space);
-    listings.set(backup, names);
+const listings = new Map<string | undefined, Listed[]>();
+
+/** Returns the spaces that have rows, or are being imported. */
+export async function spacesIn(backup: string | undefined): Promise<Listed[]> {
+  let spaces = listings.get(backup);
+  if (spaces === undefined) {
+    const all = await ask<Listed>(['list', '--json'], backup);
+    spaces = all.filter(({ rows, isImporting }) => rows > 0 || isImporting);
+    listings.set(backup, spaces);
   }
-  return names;
+  return spaces;
 }
 
 /** Returns a function that gives the rows of a table. */
 async function readSpace(space: string, backup: string | undefined) {
-  const exists = (await spacesIn(backup)).includes(space);
+  const exists = (await spacesIn(backup)).some((one) => one.space === space && !one.isImporting);
   const lines = exists ? await ask<{ table: string; row: unknown }>(['export', space], backup) : [];
   return <Table extends keyof Rows>(name: Table) =>
     // reason: the mutations of workspaces write these rows.

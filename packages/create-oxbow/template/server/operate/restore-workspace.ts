@@ -49,8 +49,13 @@ export async function restoreWorkspace(args: string[]): Promise<void> {
   const name = marked.length > NAME_CHARS_MAX ? saved.name : marked;
   let isWhole = !backup.endsWith('-damaged');
   try {
-    for (const space of await spacesIn(backup)) {
+    for (const { space, isImporting } of await spacesIn(backup)) {
       if (!space.startsWith(workspaceSpace(id, ''))) continue;
+      if (isImporting) {
+        console.error(`The copy leaves out ${space}, whose import had not ended at that time.`);
+        isWhole = false;
+        continue;
+      }
       const part = space.slice(workspaceSpace(id, '').length);
       if (!(await copySpace(backup, space, workspaceSpace(copy, part)))) isWhole = false;
     }
@@ -72,7 +77,7 @@ export async function restoreWorkspace(args: string[]): Promise<void> {
     console.log('and has to invite the others. Run `npm run backup` now, so that a backup has it.');
   }
   if (isWhole) return;
-  console.error('CAREFUL: the backup lacks some rows or uploads, so the copy may lack them too.');
+  console.error('CAREFUL: the copy lacks what is named above, and whatever the backup lacks.');
   process.exitCode = 2;
 }
 

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { SYNC } from '../data-folder.ts';
 import { tryLock } from '../folder-lock.ts';
+import { limits } from '../limits.ts';
 import { DATA } from '../settings.ts';
 import { lockBackups } from './backup.ts';
 import { APP_FLAGS, oxbow } from './oxbow.ts';
@@ -14,7 +15,7 @@ const OPTIONS = {
 } as const;
 
 const AFTER_RECOVERY = `
-Invitation links have ended, so people have to make new ones. The rest is up to you:
+All links into the app have ended, so people have to make new ones. The rest is up to you:
 
 1. Was anybody removed from a workspace since the backup? They are a member again until the removal
    has come back, which can take 24 hours even if the admin's device has connected. To keep them
@@ -27,7 +28,7 @@ Invitation links have ended, so people have to make new ones. The rest is up to 
    not return, run \`npm run admin recovery end\`. Otherwise they wait for up to 24 hours.`;
 
 const WITHOUT_RECOVERY = `
-Everybody's work since the backup is undone, and invitation links have ended. The rest is up to you:
+Everybody's work since the backup is undone, and all links have ended. The rest is up to you:
 
 1. Was anybody removed from a workspace since the backup? They are a member until an admin removes
    them again. See "Lock out removed members" in operate/hosting.md before you start the app.
@@ -64,9 +65,31 @@ export async function restore(args: string[]): Promise<void> {
   console.log(values['without-recovery'] ? WITHOUT_RECOVERY : AFTER_RECOVERY);
 }
 
-/** Changes the restored data before it replaces the present data. */
+/**
+ * Makes sure that the sync server starts on the restored data, before that replaces the present
+ * data. Each backup runs this too, so it must change nothing outside `folder` and send no mail.
+ */
 export async function prepareRestored(folder: string): Promise<void> {
-  // This loads the whole server, which the nightly backup can do without.
-  const { endAllLinksInFolder } = await import('../share-links.ts');
-  console.log(`Share links that end: ${await endAllLinksInFolder(join(folder, SYNC))}`);
+  // The other commands can do without loading the whole server.
+  const { createLogger, createServer } = await import('@oxbow/server');
+  const { default: app } = await import('../../src/app/app.ts');
+  const sync = createServer({
+    app,
+    data: join(folder, SYNC),
+    host: '127.0.0.1',
+    port: 0,
+    auth: { authorize: async () => undefined },
+    limits,
+    dev: false,
+    logger: createLogger({ level: 'silent' }),
+    onFailure: (error) => {
+      console.error(error.message);
+      process.exit(1);
+    },
+  });
+  try {
+    await sync.listen();
+  } finally {
+    await sync.close();
+  }
 }

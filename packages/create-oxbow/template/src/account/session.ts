@@ -147,7 +147,8 @@ export async function signOut(user: User, { discard = false } = {}): Promise<voi
     }
   } catch (error) {
     // The usual cause is a tab that the browser has frozen.
-    alert(`Some data is still on this device. Close the other tabs of this app. (${error})`);
+    reportError(error);
+    alert('Some data is still on this device. Close the other tabs of this app.');
   }
   trial?.end();
   localStorage.setItem(SIGN_OUT_KEY, id);

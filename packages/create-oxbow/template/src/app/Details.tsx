@@ -1,9 +1,11 @@
 /** A job's description, which several people can edit at the same time, and its attachment. */
 import { files } from '@oxbow/sdk/files';
-import { useFile } from '@oxbow/sdk/react';
 import { lazy, useState } from 'react';
+import { FileLink } from '../kit/FileLink.tsx';
 import { Unfold } from '../kit/Notice.tsx';
+import { errorInWords } from '../kit/reasons.ts';
 import type { Job } from './app.ts';
+import { base } from './base.ts';
 import type { Space } from './screen.ts';
 
 // The first screen does not need the editor, so it loads when a job is opened.
@@ -31,35 +33,44 @@ export function Details(props: JobProps) {
 
 function Attachment({ team, job, canChange }: JobProps) {
   const { id, attachment } = job;
-  const { url } = useFile(files(team), attachment?.file);
-  const [error, setError] = useState<Error>();
+  const [problem, setProblem] = useState('');
+  const showError = (error: unknown) => setProblem(errorInWords(error));
 
   async function attach(chosen: File | undefined) {
     if (chosen === undefined) return;
-    setError(undefined);
+    setProblem('');
+    if (chosen.size > base.files.bytesMax) {
+      throw new Error(`Choose a file of up to ${base.files.bytesMax / 1_000_000} MB.`);
+    }
     // The row stores only the file's ID. The file is uploaded once there is a connection.
     const file = await files(team).add(chosen);
     team.mutate.attach({ id, attachment: { file, name: chosen.name } });
   }
 
+  async function remove({ file, name }: NonNullable<Job['attachment']>) {
+    if (!confirm(`Remove “${name}”? This cannot be undone.`)) return;
+    team.mutate.attach({ id, replaces: { file, name } });
+    await files(team).cancel(file);
+  }
+
   return (
     <>
       {attachment && (
-        <p>
-          <a href={url} download={attachment.name}>
-            {attachment.name}
-          </a>
-          {!url && ' (not downloaded yet)'}
+        <p className="row wrapping">
+          <FileLink space={team} {...attachment} />
+          {canChange && (
+            <button onClick={() => remove(attachment).catch(showError)}>Remove the file</button>
+          )}
         </p>
       )}
-      {canChange && (
+      {canChange && !attachment && (
         <input
           type="file"
           aria-label="Attachment"
-          onChange={({ target }) => attach(target.files?.[0]).catch(setError)}
+          onChange={({ target }) => attach(target.files?.[0]).catch(showError)}
         />
       )}
-      {error && <p role="alert">{error.message}</p>}
+      {problem && <p role="alert">{problem}</p>}
     </>
   );
 }

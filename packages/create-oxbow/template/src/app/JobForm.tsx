@@ -5,6 +5,7 @@ import { mutateOrThrow, saveOrThrow, useForm } from '../kit/forms.ts';
 import type { Undoable } from '../kit/Undo.tsx';
 import { jobForm } from './forms.ts';
 import type { ScreenProps } from './screen.ts';
+import { editInWords } from './sentences.ts';
 
 interface JobFormProps extends ScreenProps {
   id: string;
@@ -12,7 +13,9 @@ interface JobFormProps extends ScreenProps {
 }
 
 export function JobForm({ team, members, nameOf, isReadOnly, id, onSaved }: JobFormProps) {
-  const draft = useForm(team, jobForm, id);
+  const draft = useForm(team, jobForm, id, {
+    inWords: (typed, job) => editInWords(job?.title, typed, nameOf),
+  });
   const { title, due, helper } = draft.values;
   const job = draft.row;
 

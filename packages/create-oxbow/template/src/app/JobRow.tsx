@@ -16,7 +16,7 @@ interface JobRowProps extends ScreenProps {
 }
 
 export function JobRow({ job, above, onRemoved, ...screen }: JobRowProps) {
-  const { team, user, nameOf, isReadOnly } = screen;
+  const { team, user, nameOf, isAdmin, isReadOnly } = screen;
   const { id, title, owner, due, helper, isDone } = job;
   const [isMoreOpen, setMoreOpen] = useState(false);
   const canChange = !isReadOnly && !isDone;
@@ -55,6 +55,9 @@ export function JobRow({ job, above, onRemoved, ...screen }: JobRowProps) {
           {owner === null && <button onClick={toggleDone}>Done</button>}
           {owner === user.id && (
             <button onClick={() => team.mutate.giveBack({ id })}>Give back</button>
+          )}
+          {isAdmin && owner !== null && owner !== user.id && (
+            <button onClick={() => team.mutate.free({ id, owner })}>Free the job</button>
           )}
           {above && (
             <button onClick={() => team.mutate.move({ id, before: above.id })}>Move up</button>

@@ -16,8 +16,8 @@ export function List(screen: ScreenProps) {
   // The component renders again whenever the result changes, no matter who changed it.
   const allJobs = useLive(team, (tx) => tx.job.index('byRank').all());
   const jobs = allJobs.filter((job) => !job.isRemoved);
-  const jobId = useOpenId(jobForm);
-  const shiftId = useOpenId(shiftForm);
+  const jobId = useOpenId(team, jobForm);
+  const shiftId = useOpenId(team, shiftForm);
   const [last, setLast] = useState<Undoable>();
 
   function add(text: string) {

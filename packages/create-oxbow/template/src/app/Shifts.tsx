@@ -6,6 +6,7 @@ import { useHash } from '../kit/hash.ts';
 import { DAYS, type Job } from './app.ts';
 import { shiftForm } from './forms.ts';
 import type { ScreenProps } from './screen.ts';
+import { shiftInWords } from './sentences.ts';
 
 export function Shifts({ team, isAdmin, job }: ScreenProps & { job: Job }) {
   const shifts = useLive(team, (tx) => tx.shift.index('byJob').get(job.id).all(), [job.id]);
@@ -29,8 +30,13 @@ export function Shifts({ team, isAdmin, job }: ScreenProps & { job: Job }) {
 }
 
 export function ShiftForm({ team, isReadOnly, id }: ScreenProps & { id: string }) {
-  // There is no row with this ID yet, so the form starts with these values, and saving creates it.
-  const draft = useForm(team, shiftForm, id, { job: useHash('job') ?? '', days: [] });
+  const jobId = useHash('job') ?? '';
+  const jobTitle = useLive(team, (tx) => tx.job.get(jobId)?.title, [jobId]);
+  // There is no row with this ID yet, so the form starts with `initial`, and saving creates it.
+  const draft = useForm(team, shiftForm, id, {
+    initial: { job: jobId, days: [] },
+    inWords: (typed) => shiftInWords(jobTitle, typed),
+  });
   const { values } = draft;
   const job = useLive(team, (tx) => tx.job.get(values.job ?? ''), [values.job]);
 

@@ -9,17 +9,18 @@ import { clashingFields, editOf } from '@oxbow/sdk/forms';
 import { place } from '@oxbow/sdk/order';
 import { textMutation, textTable } from '@oxbow/sdk/text';
 import { membersSpaceOf, mustManage } from '@oxbow/sdk/workspaces';
-import { z } from 'zod';
+import * as z from 'zod';
 import { base, OUTBOX, ROLES } from './base.ts';
 
 const id = z.string().min(1).max(40);
-const title = z.string().trim().min(1).max(100);
+// A form shows the messages of its fields' schemas to the user.
+const title = z.string('Enter a title of up to 100 characters.').trim().min(1).max(100);
 const attachment = z.object({ file: z.string().max(100), name: z.string().max(255) }).optional();
 
 // The fields of JobForm.tsx.
 export const Fields = z.object({
   title,
-  due: z.iso.date().nullish(),
+  due: z.iso.date('Enter a date before the year 10000.').nullish(),
   helper: z.string().max(100).nullish(), // The ID of a user.
 });
 
@@ -37,8 +38,8 @@ export const DAYS = ['Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat', 'Sun'] as const;
 const Shift = z.object({
   id,
   job: id,
-  hours: z.number().positive().max(24),
-  days: z.array(z.enum(DAYS)).min(1, 'Choose at least one.').max(DAYS.length),
+  hours: z.number('Enter more than 0 and up to 24 hours.').positive().max(24),
+  days: z.array(z.enum(DAYS)).min(1, 'Choose at least one day.').max(DAYS.length),
 });
 
 const tables = {
@@ -60,7 +61,7 @@ type Tx = ReadTx<typeof tables>;
 function listedJob(tx: Tx, id: string) {
   const job = tx.job.get(id);
   if (job && !job.isRemoved) return job;
-  throw reject('removed', job ? `“${job.title}” was removed.` : 'The job was removed.');
+  throw reject('removed', job ? `“${job.title}” was removed.` : 'The job is not in the list.');
 }
 
 const mustBeListed = (tx: Tx, id: string) => Boolean(listedJob(tx, id));
@@ -85,7 +86,9 @@ export default defineApp({
       changedFields(before, after).every((field) => field === 'isDone' || field === 'rank') ||
       mustBeUnlocked(before),
     // A rule over two tables. `before` is undefined for a new row, and `after` for a deleted one.
-    shift: (tx, { before, after }) => {
+    shift: (tx, { before, after }, context) => {
+      // A lock forbids changes, but not the rows that `oxbow` imports or checks.
+      if (['.import', '.check'].includes(context.mutation)) return true;
       const shift = after ?? before;
       return !shift || mustBeUnlocked(listedJob(tx, shift.job));
     },
@@ -128,6 +131,7 @@ export default defineApp({
       // A rule: a job has one owner. If two people take it offline, the first to sync keeps it.
       check: (tx, { id }) => {
         const job = listedJob(tx, id);
+        if (job.owner === tx.user) return reject('yours', `You had already taken “${job.title}”.`);
         if (job.owner !== null) return reject('taken', `Somebody else took “${job.title}” first.`);
         return true;
       },
@@ -143,10 +147,27 @@ export default defineApp({
     giveBack: mutation({
       args: z.object({ id }),
       check: (tx, { id }) => {
-        const isMine = listedJob(tx, id).owner === tx.user;
-        return isMine || reject('not-yours', 'The job is not yours.');
+        const job = listedJob(tx, id);
+        if (job.owner === tx.user || job.owner === null) return true;
+        return reject('not-yours', `“${job.title}” has got a new owner in the meantime.`);
       },
       apply: (tx, { id }) => tx.job.update(id, { owner: null }),
+    }),
+
+    // An admin frees the job of somebody who can't give it back, such as a removed member.
+    free: mutation({
+      args: z.object({ id, owner: z.string().max(100) }),
+      spaces: (_args, { space }) => [membersSpaceOf(space)],
+      check: (tx, { id, owner }) => {
+        const job = listedJob(tx, id);
+        if (job.owner === owner || job.owner === null) return true;
+        return reject('taken', `“${job.title}” has got a new owner in the meantime.`);
+      },
+      apply: (tx, { id }) => tx.job.update(id, { owner: null }),
+      server: {
+        authorize: (tx, _args, { space }) =>
+          mustManage(ROLES, tx.in(membersSpaceOf(space)), tx.user),
+      },
     }),
 
     // Removing only sets a flag. If it deleted the row, an undo that was made offline would put
@@ -196,9 +217,15 @@ export default defineApp({
       allow: (tx, id) => mustBeUnlocked(listedJob(tx, id)),
     }),
 
+    // `replaces` is the file that the user saw, so nobody drops a teammate's file unawares.
     attach: mutation({
-      args: z.object({ id, attachment }),
-      check: (tx, { id }) => mustBeListed(tx, id),
+      args: z.object({ id, attachment, replaces: attachment }),
+      check: (tx, { id, attachment, replaces }) => {
+        const job = listedJob(tx, id);
+        const present = job.attachment;
+        if (!present || [replaces?.file, attachment?.file].includes(present.file)) return true;
+        return reject('attached', `“${job.title}” has got the file “${present.name}” meanwhile.`);
+      },
       apply: (tx, { id, attachment }) => tx.job.update(id, { attachment: attachment ?? REMOVE }),
     }),
   },

@@ -2,7 +2,7 @@
 import { mutation } from '@oxbow/sdk';
 import { coordination } from '@oxbow/sdk/backend';
 import { defineWorkspaces, workspaceRights, workspaceSpace } from '@oxbow/sdk/workspaces';
-import { z } from 'zod';
+import * as z from 'zod';
 import { withShareLinks } from '../sharing/links.ts';
 
 export const ROLES = { admin: 'manage', member: 'rw', viewer: 'r' } as const;

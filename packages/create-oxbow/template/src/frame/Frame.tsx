@@ -11,7 +11,7 @@ import { Card, Form } from '../kit/Form.tsx';
 import { mayLeave, navigate, restart, useHash } from '../kit/hash.ts';
 import { countOf, Notice } from '../kit/Notice.tsx';
 import { Outdated } from './NewVersion.tsx';
-import { StuckWork, useStall } from './StuckWork.tsx';
+import { StuckWork, useIsStalled } from './StuckWork.tsx';
 import { UnfinishedWork } from './UnfinishedWork.tsx';
 
 export function Frame({ session, children }: { session: Session; children: ReactNode }) {
@@ -62,9 +62,9 @@ function SigningOut() {
 
 function TopBar({ session, onSignOut }: { session: Session; onSignOut: () => void }) {
   const { user, replica, home } = session;
-  const { online, stalled, links } = useHealth(home);
+  const { online, links } = useHealth(home);
   const unsent = useHealth(replica, unsentOf);
-  const stall = useStall(session);
+  const isStalled = useIsStalled(session);
   const connection = online ? 'Online' : 'Offline';
   const worksOffline = links.some(({ state }) => state === 'offline');
 
@@ -75,12 +75,8 @@ function TopBar({ session, onSignOut }: { session: Session; onSignOut: () => voi
 
   return (
     <header className="row">
-      <span
-        role="status"
-        className={online && !stall ? 'online' : ''}
-        title={(stall ?? stalled)?.message}
-      >
-        <b>{user.name}</b> · {stall ? 'Not syncing' : connection}
+      <span role="status" className={online && !isStalled ? 'online' : ''}>
+        <b>{user.name}</b> · {isStalled ? 'Not syncing' : connection}
         {unsent > 0 && ` · ${unsent} pending`}
       </span>
       <label>

@@ -2,19 +2,22 @@
  * Tells the user about their changes that did not turn out as they asked. There is one notice for
  * each kind, however many changes it has, and it unfolds to show each of them.
  */
+import { files } from '@oxbow/sdk/files';
 import type { Refusal, RefusalKind, Refusals as Handling } from '@oxbow/sdk/forms';
 import { useRefusals } from '@oxbow/sdk/forms/react';
-import { useSpace } from '@oxbow/sdk/react';
-import type { ReactNode } from 'react';
+import { useLive, useSpace } from '@oxbow/sdk/react';
+import { membersSpaceOf } from '@oxbow/sdk/workspaces';
+import { useMemo, type ReactNode } from 'react';
 import type { Session, Space } from '../account/session.ts';
 import { FORMS } from '../app/forms.ts';
+import { FileLink } from '../kit/FileLink.tsx';
 import { openForm } from '../kit/forms.ts';
 import { countOf, Unfold } from '../kit/Notice.tsx';
-import { enteredInWords, reasonOf } from '../kit/reasons.ts';
-import { useNames } from './names.ts';
+import { errorInWords, reasonOf } from '../kit/reasons.ts';
+import { ALL_SENTENCES, namesWith } from './sentences.ts';
 
 /** Sending a share link again after a restore could revive one that was revoked. */
-const OPTIONS = { forms: FORMS, finalCodes: ['link-ended'] };
+const OPTIONS = { forms: FORMS, sentences: ALL_SENTENCES, finalCodes: ['link-ended', 'yours'] };
 
 export function headline(kind: RefusalKind, count: number): string {
   const changes = countOf(count, 'change');
@@ -39,6 +42,15 @@ interface Place {
   name: string;
 }
 
+export function useRefusalsIn({ replica, name }: Place) {
+  const space = useSpace(replica, name);
+  // The user's home belongs to no workspace, and has no members.
+  const people = useSpace(replica, name.startsWith('{') ? membersSpaceOf(name) : name);
+  const members = useLive(people, (tx) => tx.member.all());
+  const nameOf = useMemo(() => namesWith(members), [members]);
+  return { space, handling: useRefusals(replica, space, { ...OPTIONS, nameOf }) };
+}
+
 interface RefusalsProps extends Place {
   /** The kinds that another notice explains. */
   except: readonly RefusalKind[];
@@ -47,8 +59,7 @@ interface RefusalsProps extends Place {
 }
 
 export function Refusals({ except, hasForms, ...place }: RefusalsProps) {
-  const space = useSpace(place.replica, place.name);
-  const handling = useRefusals(place.replica, space, OPTIONS);
+  const { space, handling } = useRefusalsIn(place);
   const kinds = new Set(handling.list.map(({ kind }) => kind));
   for (const kind of except) kinds.delete(kind);
 
@@ -63,15 +74,15 @@ export function Refusals({ except, hasForms, ...place }: RefusalsProps) {
         <span>
           {headline(kind, changes.length)} {only && reasonFor(only)}
         </span>
+        {only && <Change space={space} change={only} />}
         {buttonsFor(changes)}
         {!only && (
           <Unfold summary="Show each change">
-            <Changes {...place} changes={changes} buttonsFor={buttonsFor} />
-          </Unfold>
-        )}
-        {only && enteredInWords(only.entered) !== '' && (
-          <Unfold summary="What you entered">
-            <Changes {...place} changes={changes} isBrief />
+            {changes.map((change) => (
+              <Change key={change.key} space={space} change={change} reason={reasonFor(change)}>
+                {buttonsFor([change])}
+              </Change>
+            ))}
           </Unfold>
         )}
       </div>
@@ -79,36 +90,34 @@ export function Refusals({ except, hasForms, ...place }: RefusalsProps) {
   });
 }
 
-/** Lists what the user can no longer send to a space, so that they can copy it. */
-export function Unsendable(place: Place) {
-  const { list } = useRefusals(place.replica, useSpace(place.replica, place.name));
-  return <Changes {...place} changes={list.filter(({ kind }) => kind === 'unsendable')} />;
-}
-
 /** The other kinds may be rejected only for lack of rows on this device, which would mislead. */
 function reasonFor({ kind, rejection }: Refusal): string | undefined {
   return rejection && (kind === 'rejected' || kind === 'pending') ? reasonOf(rejection) : undefined;
 }
 
-interface ChangesProps extends Place {
-  changes: readonly Refusal[];
-  isBrief?: boolean;
-  buttonsFor?: (chosen: Refusal[]) => ReactNode;
+interface ChangeProps {
+  space: Space;
+  change: Refusal;
+  reason?: string;
+  children?: ReactNode;
 }
 
-/** A refused change may hold the only copy of what the user wrote. */
-function Changes({ replica, name, changes, isBrief, buttonsFor }: ChangesProps) {
-  const names = useNames(replica, name);
-  return changes.map((change) => (
-    <div key={change.key} className="change row wrapping">
+/** A refused change may hold the only copy of what the user wrote or attached. */
+export function Change({ space, change, reason, children }: ChangeProps) {
+  return (
+    <div className="change row wrapping">
       <span>
-        {!isBrief && <b>{reasonFor(change) ?? change.name}</b>}
-        {enteredInWords(change.entered, names)}
+        {reason && <b>{reason}</b>}
+        {change.sentence ?? 'You made this change with another version of the app.'}
+        {change.words && <q>{change.words}</q>}
+        {change.files.map((file) => (
+          <FileLink key={file.file} space={space} {...file} />
+        ))}
         {change.isSuperseded && <i>You changed this again, so the form has your later typing.</i>}
       </span>
-      {buttonsFor?.([change])}
+      {children}
     </div>
-  ));
+  );
 }
 
 interface ButtonsProps {
@@ -132,12 +141,16 @@ function Buttons({ space, handling, kind, changes, hasForms }: ButtonsProps) {
     try {
       handling.retry(retriable);
     } catch (error) {
-      alert(`That did not work, but your change is kept. (${error})`);
+      alert(`${errorInWords(error)} Your change is kept.`);
     }
   }
 
   function discard() {
-    if (isOne || confirm(`Permanently discard ${count}?`)) handling.dismiss(changes);
+    if (!isOne && !confirm(`Permanently discard ${count}?`)) return;
+    handling.dismiss(changes);
+    // An upload that the server refuses would stay pending. An open form may still save its file.
+    const unwanted = changes.flatMap((change) => (change.editable ? [] : change.files));
+    for (const { file } of unwanted) files(space).cancel(file).catch(reportError);
   }
 
   // A pending change is sent whatever the user clicks, so no button may promise to discard it.

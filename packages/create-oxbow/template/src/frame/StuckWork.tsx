@@ -3,17 +3,19 @@ import type { UnfinishedSpace } from '@oxbow/sdk';
 import { useHealth, useUnfinished } from '@oxbow/sdk/react';
 import type { Session } from '../account/session.ts';
 import { countOf, Notice } from '../kit/Notice.tsx';
+import { errorInWords } from '../kit/reasons.ts';
 import { isAheadOfServer } from './NewVersion.tsx';
 import { isRecovering } from './UnfinishedWork.tsx';
 
-/** Returns undefined if all is well, or if the device is simply offline. */
-export function useStall({ replica, home }: Session) {
+/** False if all is well, or if the device is simply offline. */
+export function useIsStalled({ replica, home }: Session): boolean {
   const { online, stalled } = useHealth(home);
   const spaces = useUnfinished(replica) ?? [];
   const isAhead = useHealth(home, isAheadOfServer);
-  if (isAhead) return { message: 'The server runs an earlier version of the app.' };
-  if (!online) return undefined;
-  return stalled ?? spaces.find((space) => space.stalled)?.stalled;
+  if (isAhead) return true;
+  if (!online) return false;
+  // The work for a lost workspace has a notice of its own, and keeps no other from syncing.
+  return stalled !== undefined || spaces.some((space) => space.stalled && !space.lost);
 }
 
 export function StuckWork({ session: { replica, home } }: { session: Session }) {
@@ -23,13 +25,12 @@ export function StuckWork({ session: { replica, home } }: { session: Session }) 
     (space) => space.stalled && !space.lost && !isRecovering(space),
   );
   const withdrawn = stuck.filter(needsNewerApp);
-  const other = stuck.find((space) => !needsNewerApp(space))?.stalled;
-  const cause = stalled?.code === 'app-older' ? stalled : other;
+  const isRefused = stalled?.code === 'app-older' || stuck.length > withdrawn.length;
   const count = withdrawn.reduce((sum, { pending }) => sum + pending, 0);
 
   function skip() {
     const skipped = withdrawn.map(({ space }) => replica.discard(space));
-    Promise.all(skipped).catch((error: Error) => alert(error.message));
+    Promise.all(skipped).catch((error) => alert(errorInWords(error)));
   }
 
   if (!online) return null;
@@ -42,10 +43,9 @@ export function StuckWork({ session: { replica, home } }: { session: Session }) 
           what needs it and send the rest.
         </Notice>
       )}
-      {cause && (
-        <p role="alert" title={cause.message}>
-          The server cannot take your changes right now ({cause.code}). This device keeps them and
-          will try again.
+      {isRefused && (
+        <p role="alert">
+          The server cannot take your changes right now. This device keeps them and will try again.
         </p>
       )}
     </>

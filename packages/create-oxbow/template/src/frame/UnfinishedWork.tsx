@@ -7,7 +7,8 @@ import type { Session } from '../account/session.ts';
 import { teamSpace } from '../app/base.ts';
 import { ClosedForms } from '../kit/ClosedForms.tsx';
 import { countOf, Unfold } from '../kit/Notice.tsx';
-import { headline, Refusals, Unsendable } from './Refusals.tsx';
+import { errorInWords } from '../kit/reasons.ts';
+import { Change, headline, Refusals, useRefusalsIn } from './Refusals.tsx';
 import { useShownWorkspace } from './shown.ts';
 
 export const isRecovering = ({ stalled }: UnfinishedSpace) => stalled?.code === 'recovery-waits';
@@ -23,7 +24,10 @@ export function UnfinishedWork({ session: { replica, home } }: { session: Sessio
   const watched = new Set([
     home.id,
     ...(shown ? [workspaceSpace(shown.id), teamSpace(shown.id)] : []),
-    ...spaces.filter(({ conflicts }) => conflicts > 0).map(({ space }) => space),
+    // An unsent change has to be put into words while the rows that it names are still here.
+    ...spaces
+      .filter(({ space, conflicts }) => conflicts > 0 || listed.includes(space))
+      .map(({ space }) => space),
   ]);
   return (
     <div className="notices">
@@ -39,33 +43,39 @@ export function UnfinishedWork({ session: { replica, home } }: { session: Sessio
         </Suspense>
       ))}
       {waiting > 0 && <p role="alert">{headline('waiting', waiting)}</p>}
-      {lost.length > 0 && <LostWork replica={replica} lost={lost} />}
+      {lost.map((work) => (
+        <Suspense key={work.space}>
+          <LostWork replica={replica} work={work} />
+        </Suspense>
+      ))}
       <div className="scroll-hint" aria-hidden />
     </div>
   );
 }
 
 /** These changes stay pending forever unless the user regains access. */
-function LostWork({ replica, lost }: { replica: Session['replica']; lost: UnfinishedSpace[] }) {
-  const count = lost.reduce((sum, { pending, files }) => sum + pending + files, 0);
+function LostWork({ replica, work }: { replica: Session['replica']; work: UnfinishedSpace }) {
+  const { space, handling } = useRefusalsIn({ replica, name: work.space });
+  const changes = handling.list.filter(({ kind }) => kind === 'unsendable');
+  // A file can be left to upload after its change has been saved.
+  const count = changes.length || work.pending + work.files;
 
   function discard() {
     if (!confirm(`Permanently discard ${countOf(count, 'change')}?`)) return;
-    const discarded = lost.map(({ space }) => replica.discard(space));
-    Promise.all(discarded).catch((error: Error) => alert(error.message));
+    replica.discard(work.space).catch((error) => alert(errorInWords(error)));
   }
 
   return (
     <div role="alert" className="wrapping">
       <span>
         {headline('unsendable', count)}
-        {lost.some(isRecovering) &&
+        {isRecovering(work) &&
           ' The server is getting lost work back, so wait: your access may return.'}
       </span>
       <button onClick={discard}>Discard</button>
       <Unfold summary="Show each change">
-        {lost.map(({ space }) => (
-          <Unsendable key={space} replica={replica} name={space} />
+        {changes.map((change) => (
+          <Change key={change.key} space={space} change={change} />
         ))}
       </Unfold>
     </div>

@@ -1,5 +1,5 @@
 /** What a guest sees before, during and after their trial. */
-import { useHealth } from '@oxbow/sdk/react';
+import { useHealth, useLive } from '@oxbow/sdk/react';
 import { useEffect, useState } from 'react';
 import type { Session } from '../account/session.ts';
 import { SignIn } from '../account/SignIn.tsx';
@@ -7,6 +7,7 @@ import { UnfinishedWork } from '../frame/UnfinishedWork.tsx';
 import { Form } from '../kit/Form.tsx';
 import { restart, useHash } from '../kit/hash.ts';
 import { Notice } from '../kit/Notice.tsx';
+import { errorInWords } from '../kit/reasons.ts';
 import { Workspaces } from '../workspaces/Workspaces.tsx';
 import { endGuest, hasGuestWork, storedGuest } from './guest.ts';
 
@@ -89,7 +90,7 @@ export function GuestWork({ session }: { session: Session }) {
 
   useEffect(() => void keep(), [session]);
 
-  if (state === 'idle') return null;
+  if (state === 'idle') return <WorkElsewhere session={session} />;
   if (state === 'copying') {
     return (
       <p role="alert">
@@ -106,7 +107,24 @@ export function GuestWork({ session }: { session: Session }) {
   }
   return (
     <Notice button="Try again" onClick={keep}>
-      Your work as a guest is still on this device, but could not be added. {state.message}
+      Your work as a guest is still on this device, but could not be added. {errorInWords(state)}
     </Notice>
+  );
+}
+
+/** A guest may confirm their address and sign in on a device that doesn't have their work. */
+function WorkElsewhere({ session: { home } }: { session: Session }) {
+  const isLoaded = useHealth(home, (health) => health.loaded);
+  const isEmpty = useLive(
+    home,
+    (tx) => tx.workspace.scan().none() && tx.formerWorkspace.scan().none(),
+  );
+  const isInvited = useHash('invitation') !== null;
+  if (!isLoaded || !isEmpty || isInvited) return null;
+  return (
+    <p className="hint">
+      Did you try the app as a guest on another device, or in another browser? Your work is still
+      there. Sign in there too, and it will appear here.
+    </p>
   );
 }

@@ -5,9 +5,8 @@
 import { useEffect, useRef, useSyncExternalStore } from 'react';
 import { useLeaveWarning, useWholeHash } from './hash.ts';
 import { Notice } from './Notice.tsx';
-import { enteredInWords } from './reasons.ts';
 
-let closed: readonly { form: string; typed: object }[] = [];
+let closed: readonly { form: string; typed: string }[] = [];
 const listeners = new Set<() => void>();
 
 function subscribe(listener: () => void) {
@@ -15,12 +14,12 @@ function subscribe(listener: () => void) {
   return () => listeners.delete(listener);
 }
 
-export function keep(form: string, typed?: object): void {
+export function keep(form: string, typed?: string): void {
   closed = [...closed.filter((one) => one.form !== form), ...(typed ? [{ form, typed }] : [])];
   for (const listener of listeners) listener();
 }
 
-export function useKeptIfClosed(form: string, typed: object | undefined): void {
+export function useKeptIfClosed(form: string, typed: string | undefined): void {
   const hash = useWholeHash();
   const latest = useRef({ typed, hash });
   useEffect(() => void (latest.current = { typed, hash }));
@@ -40,7 +39,7 @@ export function ClosedForms() {
   useLeaveWarning(forms.length > 0, 'page');
   return forms.map(({ form, typed }) => (
     <Notice key={form} button="Discard my typing" onClick={() => keep(form)}>
-      A form had to be closed, so copy what you need. {enteredInWords(typed)}
+      A form had to be closed, so copy what you need. {typed}
     </Notice>
   ));
 }

@@ -1,5 +1,6 @@
 /** The building blocks of the small screens: cards, forms and fields. */
 import { useState, type ComponentProps, type ReactNode, type SubmitEvent } from 'react';
+import { errorInWords } from './reasons.ts';
 
 interface CardProps {
   title: string;
@@ -40,7 +41,7 @@ export function Form({ button, isDangerous, isDisabled, isInline, onSubmit, chil
     try {
       await onSubmit(new FormData(form));
     } catch (error) {
-      setProblem(error instanceof Error ? error.message : String(error));
+      setProblem(errorInWords(error));
     } finally {
       setBusy(false);
     }

@@ -17,7 +17,7 @@ interface QuickAddProps {
 export function closeQuickAdds(space: string): void {
   for (const [key, text] of Object.entries<string>(sessionStorage)) {
     if (!key.startsWith(`${space} `)) continue;
-    if (text.trim() !== '') keep(key, { [key.slice(space.length + 1)]: text });
+    if (text.trim() !== '') keep(key, `${key.slice(space.length + 1)}: ${text}`);
     sessionStorage.removeItem(key);
   }
 }
@@ -27,7 +27,7 @@ export function QuickAdd({ team, label, placeholder, isReadOnly, onAdd }: QuickA
   const [text, setText] = useState(() => sessionStorage.getItem(key) ?? '');
   const hasText = text.trim() !== '';
   useLeaveWarning(hasText, 'page');
-  useKeptIfClosed(key, hasText ? { [label]: text } : undefined);
+  useKeptIfClosed(key, hasText ? `${label}: ${text}` : undefined);
 
   function change(next: string) {
     setText(next);

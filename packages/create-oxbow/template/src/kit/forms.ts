@@ -1,6 +1,6 @@
 /** Connects Oxbow's forms to this page: to its URL, its question before leaving, and its words. */
 import type { App, ArgsListOf, MutationName, Receipt, Space } from '@oxbow/sdk';
-import { tryMutate, type Draft, type Form } from '@oxbow/sdk/forms';
+import { tryMutate, type Draft, type DraftValues, type Form } from '@oxbow/sdk/forms';
 import { useDraft } from '@oxbow/sdk/forms/react';
 import { membersSpaceOf } from '@oxbow/sdk/workspaces';
 import { useKeptIfClosed } from './ClosedForms.tsx';
@@ -22,9 +22,18 @@ export function openForm(
 }
 
 /** Returns the ID of the row for which this form is open, or null. */
-export function useOpenId(form: { name: string }): string | null {
+export function useOpenId(team: { id: string }, form: { name: string }): string | null {
   const id = useHash('id');
-  return useHash('form') === form.name ? id : null;
+  // If the URL's workspace is gone, the page shows another one, which must not get its form.
+  const isHere = useHash('workspace') === workspaceOf(team);
+  return useHash('form') === form.name && isHere ? id : null;
+}
+
+interface FormOptions<Row, Values> {
+  /** Says what the user has typed, for the notice that appears if the form has to close. */
+  inWords: (typed: Partial<DraftValues<Values>>, row: Row | undefined) => string;
+  /** The values of a new row. */
+  initial?: Partial<Values>;
 }
 
 /** This is `useDraft`, but the page doesn't let the typing go without a question. */
@@ -32,11 +41,14 @@ export function useForm<A extends App, Row, Values>(
   team: Space<A>,
   form: Form<A, Row, Values>,
   id: string,
-  initial?: NoInfer<Partial<Values>>,
+  { inWords, initial }: NoInfer<FormOptions<Row, Values>>,
 ): Draft<Row, Values> {
   const draft = useDraft(team, form, id, initial);
   useLeaveWarning(draft.unsaved !== undefined);
-  useKeptIfClosed(`${team.id} ${form.name} ${id}`, draft.unsaved);
+  useKeptIfClosed(
+    `${team.id} ${form.name} ${id}`,
+    draft.unsaved && inWords(draft.unsaved, draft.row),
+  );
   return draft;
 }
 
@@ -51,13 +63,9 @@ export function saveOrThrow(draft: Pick<Draft<unknown, unknown>, 'save'>): Recei
     case 'rejected':
       throw new Error(reasonOf(result));
     case 'clashing':
-      throw new Error(`Choose which version to keep first: ${result.fields.join(', ')}.`);
-    case 'invalid': {
-      const lines = result.problems.map(({ field, message }) =>
-        field ? `${field}: ${message}` : message,
-      );
-      throw new Error(lines.join(' '));
-    }
+      throw new Error('Choose which version to keep first.');
+    case 'invalid':
+      throw new Error([...new Set(result.problems.map(({ message }) => message))].join(' '));
   }
 }
 

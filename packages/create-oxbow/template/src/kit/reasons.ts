@@ -1,10 +1,13 @@
-/** Puts a change that was not saved into words. */
+/** Says in a user's words why something did not work. */
+import { OxbowError, type SpaceHealth } from '@oxbow/sdk';
 
 /** Messages for the rejections that don't come with their own text from app.ts. */
 const REASONS: Record<string, string> = {
   forbidden: 'You no longer have permission to do that.',
   'managers-only': 'Only an admin can do that.',
   'last-manager': 'The workspace needs another admin first.',
+  'no-such-member': 'That person is no longer a member.',
+  'too-many-invitations': 'Revoke some of the other invitations first.',
   'space-deleted': 'The workspace was deleted.',
   'not-unique': 'That exists already.',
   'key-in-use': 'That has been added already.',
@@ -21,25 +24,29 @@ const REASONS: Record<string, string> = {
 };
 
 export function reasonOf({ code, detail }: { code: string; detail?: unknown }): string {
-  return typeof detail === 'string' ? detail : (REASONS[code] ?? `Reason: ${code}.`);
+  return typeof detail === 'string' ? detail : (REASONS[code] ?? 'That is not possible right now.');
 }
 
-/** The names of users and rows by their IDs. */
-type Names = ReadonlyMap<string, string>;
+const ERRORS: Record<string, string> = {
+  'args-invalid': 'Please check what you have entered.',
+  'file-unreadable': 'That file cannot be read. Please choose it again.',
+  'store-full': 'This device has run out of space.',
+};
 
-export function enteredInWords(entered: unknown, names?: Names): string {
-  if (typeof entered !== 'object' || entered === null) return String(entered ?? '');
-  return Object.entries(entered)
-    .filter(([field]) => field !== 'id')
-    .map(([field, value]) => `${field}: ${textOf(value, names)}`)
-    .join(', ');
+/** The messages of Oxbow's errors are written for developers, so they go to the console. */
+export function errorInWords(error: unknown): string {
+  if (error instanceof Error && !(error instanceof OxbowError)) return error.message;
+  reportError(error);
+  return (error instanceof OxbowError && ERRORS[error.code]) || 'Something went wrong.';
 }
 
-function textOf(value: unknown, names?: Names): string {
-  if (typeof value === 'string') return names?.get(value) ?? value;
-  if (value instanceof Date) return value.toLocaleString();
-  if (typeof value !== 'object' || value === null) return String(value ?? 'empty');
-  const isCollection = value instanceof Set || value instanceof Map;
-  const parts = isCollection ? [...value] : Object.values(value);
-  return parts.map((part) => textOf(part, names)).join(' ');
+/** A server that answers may still not send a space, for example if the access rule has failed. */
+export function whyNotLoaded(
+  what: string,
+  { loading, online, links }: Pick<SpaceHealth, 'loading' | 'online' | 'links'>,
+): string {
+  if (loading) return 'Loading…';
+  const hasAnswered = online || links.some(({ state }) => state === 'refused');
+  if (!hasAnswered) return `${what} will load when you are online.`;
+  return `${what} cannot be loaded right now. This page will keep trying.`;
 }

@@ -8,6 +8,7 @@ import { loadDeployedVersion } from '../frame/NewVersion.tsx';
 import { Card } from '../kit/Form.tsx';
 import { navigate } from '../kit/hash.ts';
 import { Notice } from '../kit/Notice.tsx';
+import { errorInWords, whyNotLoaded } from '../kit/reasons.ts';
 import { Content } from '../workspaces/Content.tsx';
 import { readCode, TOKEN_PREFIX } from './code.ts';
 
@@ -33,15 +34,16 @@ function Shared({ workspace, visitor }: { workspace: string; visitor: string }) 
   const people = useSpace(replica, workspaceSpace(workspace));
   const team = useSpace(replica, teamSpace(workspace));
   const name = useLive(people, (tx) => tx.workspace.get(workspace)?.name);
-  const { online, loading, stalled } = useHealth(people) ?? {};
-  const isOutdated = useHealth(team, (health) => health.reloadRequired);
+  const health = useHealth(people);
+  const isOutdated = useHealth(team, ({ reloadRequired }) => reloadRequired);
 
   async function forget() {
     await client.signOut(visitor, { discard: true });
     navigate({});
   }
 
-  if (!people || !team) return null;
+  if (!people || !team || !health) return null;
+  const { online, stalled } = health;
   if (isOutdated) {
     return (
       <Notice button="Reload" onClick={loadDeployedVersion}>
@@ -54,16 +56,14 @@ function Shared({ workspace, visitor }: { workspace: string; visitor: string }) 
       'If it was made offline, it opens once its sender has synced. Otherwise it has ended.';
     return <Card title="This link is not active" hint={hint} />;
   }
-  if (name === undefined) {
-    return <p className="hint">{loading ? 'Loading…' : 'This link opens when you are online.'}</p>;
-  }
+  if (name === undefined) return <p className="hint">{whyNotLoaded('This link', health)}</p>;
   return (
     <>
       <header className="row">
         <span role="status" className={online ? 'online' : ''}>
           <b>{name}</b> · Read-only · {online ? 'Online' : 'Offline'}
         </span>
-        <button onClick={() => forget().catch((error: Error) => alert(error.message))}>
+        <button onClick={() => forget().catch((error) => alert(errorInWords(error)))}>
           Remove from this device
         </button>
       </header>

@@ -4,7 +4,7 @@
  */
 import { mutation, reject, table, type ReadTx } from '@oxbow/sdk';
 import { mustManage, type defineWorkspaces } from '@oxbow/sdk/workspaces';
-import { z } from 'zod';
+import * as z from 'zod';
 
 /** No account has an ID that starts like this. */
 export const VISITOR = 'link-';

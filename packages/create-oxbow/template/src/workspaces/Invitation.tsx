@@ -1,4 +1,5 @@
 /** The screen that an invitation link opens. */
+import { OxbowError } from '@oxbow/sdk';
 import { useHealth } from '@oxbow/sdk/react';
 import { acceptInvitation } from '@oxbow/sdk/workspaces';
 import type { Session } from '../account/session.ts';
@@ -9,8 +10,17 @@ export function Invitation({ session, code }: { session: Session; code: string }
   const { home, user } = session;
   const { online } = useHealth(home);
 
+  function accept() {
+    try {
+      return acceptInvitation(home, { code, memberName: user.name });
+    } catch (cause) {
+      if (!(cause instanceof OxbowError) || cause.code !== 'bad-argument') throw cause;
+      throw new Error('This link is incomplete. Copy the whole link.', { cause });
+    }
+  }
+
   async function join() {
-    const { id, receipt } = acceptInvitation(home, { code, memberName: user.name });
+    const { id, receipt } = accept();
     // Only the server can read the invitation, so here we have to wait for its answer.
     const outcome = await receipt.until('decided');
     if (outcome.kind === 'applied') {

@@ -64,11 +64,11 @@ function Invitations({ people }: { people: Space }) {
   const invitations = useLive(people, (tx) => tx.invitation.all());
   const synced = useLive(people, (tx) => tx.invitation.all(), [], { view: 'committed' });
   const [guestRole, setGuestRole] = useState<Role>('member');
-  const [link, setLink] = useState('');
+  const [made, setMade] = useState<{ id: string; link: string }>();
 
   function invite() {
-    const { code } = createInvitation(people, guestRole);
-    setLink(`${location.origin}/#invitation=${code}`);
+    const { id, code } = createInvitation(people, guestRole);
+    setMade({ id, link: `${location.origin}/#invitation=${code}` });
   }
 
   return (
@@ -88,12 +88,12 @@ function Invitations({ people }: { people: Space }) {
         <RoleSelect aria-label="Role of the guest" value={guestRole} onChoose={setGuestRole} />
         <button onClick={invite}>Invite</button>
       </div>
-      {link !== '' && (
+      {made && invitations.some(({ id }) => id === made.id) && (
         <label className="field hint">
           This link lets one person join. To try it yourself, open it in a private window.
           <input
-            key={link}
-            value={link}
+            key={made.id}
+            value={made.link}
             readOnly
             autoFocus
             onFocus={({ target }) => target.select()}

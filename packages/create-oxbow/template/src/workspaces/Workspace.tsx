@@ -6,6 +6,7 @@ import type { Session, Space, User } from '../account/session.ts';
 import { teamSpace } from '../app/base.ts';
 import { Outdated } from '../frame/NewVersion.tsx';
 import { Notice } from '../kit/Notice.tsx';
+import { whyNotLoaded } from '../kit/reasons.ts';
 import { Content } from './Content.tsx';
 import { Members } from './Members.tsx';
 import { Settings } from './Settings.tsx';
@@ -26,12 +27,12 @@ export function Workspace({ session, workspace, isInSettings, Sharing }: Workspa
   const team = useSpace(replica, teamSpace(workspace.id));
   const members = useLive(people, (tx) => tx.member.all());
   const isReadOnly = useRight(team) === 'r';
-  const { loading, stalled } = useHealth(people);
-  const isOutdated = useHealth(team, (health) => health.reloadRequired);
+  const health = useHealth(people);
+  const isOutdated = useHealth(team, ({ reloadRequired }) => reloadRequired);
 
   if (isOutdated) return <Outdated session={session} />;
   // The user's list of workspaces can be out of date, for example while the backend is down.
-  if (members.length === 0 && stalled?.code === 'access-ended') {
+  if (members.length === 0 && health.stalled?.code === 'access-ended') {
     return (
       <Notice
         button="Remove it"
@@ -43,11 +44,7 @@ export function Workspace({ session, workspace, isInSettings, Sharing }: Workspa
   }
   // A workspace always has a member, so an empty list means that it has not loaded yet.
   if (members.length === 0) {
-    return (
-      <p className="hint">
-        {loading ? 'Loading…' : 'This workspace will load when you are online.'}
-      </p>
-    );
+    return <p className="hint">{whyNotLoaded('This workspace', health)}</p>;
   }
   if (!isInSettings)
     return <Content people={people} team={team} user={user} isReadOnly={isReadOnly} />;

@@ -9,6 +9,7 @@ import { Card, Form, NameField } from '../kit/Form.tsx';
 import { navigate, useHash } from '../kit/hash.ts';
 import { Notice } from '../kit/Notice.tsx';
 import { closeQuickAdds } from '../kit/QuickAdd.tsx';
+import { whyNotLoaded } from '../kit/reasons.ts';
 import { Workspace, type Sharing } from './Workspace.tsx';
 
 export function Workspaces({ session, Sharing }: { session: Session; Sharing?: Sharing }) {
@@ -63,7 +64,8 @@ export function Workspaces({ session, Sharing }: { session: Session; Sharing?: S
 }
 
 function NewWorkspace({ session: { home, user } }: { session: Session }) {
-  const isListed = useHealth(home, (health) => health.loaded) || user.isGuest;
+  const health = useHealth(home);
+  const isListed = health.loaded || user.isGuest;
 
   function create(form: FormData) {
     const { id } = foundWorkspace(home, { name: String(form.get('name')), memberName: user.name });
@@ -75,7 +77,7 @@ function NewWorkspace({ session: { home, user } }: { session: Session }) {
       title="A new workspace"
       hint="Only people you invite can see it. To join an existing one, open its invitation link."
     >
-      {!isListed && <p className="hint">Your other workspaces will appear when you are online.</p>}
+      {!isListed && <p className="hint">{whyNotLoaded('Your other workspaces', health)}</p>}
       <Form button="Create" onSubmit={create}>
         <NameField label="Workspace name" />
       </Form>
