@@ -10,6 +10,7 @@ import { mkdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 
 const OPTIONS = {
   server: { type: 'string', multiple: true, default: ['ws://localhost:8787/sync'] },
@@ -28,11 +29,7 @@ function notBuilt(error) {
 }
 
 /** Windows PowerShell saves a file as UTF-16, and some editors add a byte order mark. */
-function tokenIn(path) {
-  const bytes = readFileSync(path);
-  const encoding = { 0xff: 'utf-16le', 0xfe: 'utf-16be' }[bytes[0]] ?? 'utf-8';
-  return new TextDecoder(encoding).decode(bytes).trim();
-}
+const tokenIn = (path) => legacyHookDecode(readFileSync(path)).trim();
 
 /** Says whether the program can help in an outage. It can't until the server has certified it. */
 function statusOf({ health, peers }, spaces) {

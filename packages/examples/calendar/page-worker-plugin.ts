@@ -3,7 +3,7 @@
  * files in this build. The list is read from the output folder, so it includes what other plugins
  * add. vite-plugin-pwa does the same and more, but needs three hundred further packages.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative, resolve, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -36,8 +36,8 @@ function filesOf(folder: string): string[] {
  * cache, which may contain a wrong file.
  */
 function keptFile(folder: string, url: string): KeptFile {
-  const hash = createHash('sha256').update(readFileSync(join(folder, url))).digest('base64');
-  return { url, revision: hash, integrity: `sha256-${hash}` };
+  const digest = hash('sha256', readFileSync(join(folder, url)), 'base64');
+  return { url, revision: digest, integrity: `sha256-${digest}` };
 }
 
 export function pageWorker(): Plugin {

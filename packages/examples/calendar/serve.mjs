@@ -6,29 +6,14 @@
  * hash in their name for ever, but must ask again for index.html. `--server` tells the page its
  * sync server. For a cluster, repeat the option or separate the URLs by commas.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { dirname, extname, join, normalize, resolve, sep } from 'node:path';
-import { fileURLToPath, pathToFileURL } from 'node:url';
+import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-
-const TYPES = {
-  '.html': 'text/html; charset=utf-8',
-  '.js': 'text/javascript; charset=utf-8',
-  '.css': 'text/css; charset=utf-8',
-  '.json': 'application/json; charset=utf-8',
-  '.map': 'application/json; charset=utf-8',
-  '.svg': 'image/svg+xml',
-  '.png': 'image/png',
-  '.ico': 'image/x-icon',
-  '.webmanifest': 'application/manifest+json',
-  '.wasm': 'application/wasm',
-  '.woff2': 'font/woff2',
-  '.ics': 'text/calendar; charset=utf-8',
-  '.txt': 'text/plain; charset=utf-8',
-};
+import { contentType } from 'mime-types';
 
 const HEADERS = {
   'x-content-type-options': 'nosniff',
@@ -58,7 +43,7 @@ const escaped = (text) =>
   text.replace(/[&<>"]/g, (char) => `&#${char.charCodeAt(0)};`);
 
 const WORKER = 'page-worker.js';
-const hashOf = (page) => createHash('sha256').update(page).digest('base64');
+const hashOf = (page) => hash('sha256', page, 'base64');
 
 /**
  * The contents of the page or of its service worker, for the given sync servers. The page gets
@@ -91,7 +76,7 @@ async function serve({ root, servers, office }, request, response) {
   const page = isPage ? await pageFor(file, { servers, office }) : undefined;
   response.writeHead(200, {
     ...HEADERS,
-    'content-type': TYPES[extname(file)] ?? 'application/octet-stream',
+    'content-type': contentType(extname(file)) || 'application/octet-stream',
     'content-length': page?.length ?? found.size,
     'cache-control': /-[\w-]{8}\.\w+$/.test(file)
       ? 'public, max-age=31536000, immutable'
@@ -110,7 +95,9 @@ async function serve({ root, servers, office }, request, response) {
  * `office`, which is the name of the calendar, the page uses real sign-in.
  */
 export function servePage({ root, port, host, servers = [], office, sync }) {
-  const server = createServer((request, response) => {
+  // Java's client and `curl --http2` offer an upgrade with ordinary requests, too.
+  const shouldUpgradeCallback = ({ headers }) => headers.upgrade?.toLowerCase() === 'websocket';
+  const server = createServer({ shouldUpgradeCallback }, (request, response) => {
     if (sync?.handleRequest(request, response)) return;
     serve({ root, servers, office }, request, response)
       .catch(() => answer(response, 500, 'Failed.'));
@@ -131,7 +118,7 @@ function explain(error, port) {
   process.exit(1);
 }
 
-if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) {
+if (import.meta.main) {
   const { values } = parseArgs({
     options: {
       port: { type: 'string', default: '8770' },

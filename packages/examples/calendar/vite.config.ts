@@ -14,7 +14,7 @@ export default defineConfig({
     outDir: 'dist',
     target: 'es2023',
     sourcemap: true,
-    // The calendar uses nearly every feature of the SDK, and has them in one file on purpose.
+    // What the first page needs of the SDK is in one file on purpose.
     chunkSizeWarningLimit: 650,
     rolldownOptions: {
       input: ['index.html', 'demo.html', 'demo-device.html'],
@@ -27,7 +27,8 @@ export default defineConfig({
             { name: 'board', test: /node_modules[\\/](@event-calendar|svelte)[\\/]/ },
             { name: 'zod', test: /node_modules[\\/]zod[\\/]/ },
             // Without these three, the SDK would be cut into some fifty small files.
-            { name: 'oxbow', test: /sdk[\\/]src[\\/]/, tags: ['$initial'] },
+            // The calendar uses hashes too, which would otherwise pull in all of `oxbow-opening`.
+            { name: 'oxbow', test: /sdk[\\/]src[\\/]|@noble[\\/]/, tags: ['$initial'] },
             { name: 'oxbow-opening', test: /parts[\\/](files.*|presence|several-spaces)\.ts$/ },
             { name: 'oxbow-offline', test: /parts[\\/]offline\.ts$/ },
           ],

@@ -1,6 +1,6 @@
 /** Who can give a booking to a colleague on the production server, and what follows from it. */
 import { describe, expect, it } from 'vitest';
-import { newsNotice } from '../../../packages/examples/calendar/src/session/notices.js';
+import { newsNotice, noticeOf } from '../../../packages/examples/calendar/src/session/notices.js';
 import { namesOf, newsIn } from '../../../packages/examples/calendar/src/session/reading.js';
 import type { Session } from '../../../packages/examples/calendar/src/session/session.js';
 import { STARTER_ROOMS } from '../../../packages/examples/calendar/src/starter.js';
@@ -70,6 +70,12 @@ describe('a meeting that is handed over', () => {
     expect(await Promise.all([ben, cleo, dan].map(organiserFor))).toEqual([undefined, dan.me, dan.me]);
     expect(await toldTo(dan)).toEqual([`${dan.nameOf(ben.me)} has handed “meeting” over to you`]);
     expect(await toldTo(ben)).toEqual([]);
+    const [newsOfGuest] = await cleo.own.read(newsIn);
+    await settle(cleo);
+    expect(newsOfGuest && newsNotice(newsOfGuest, namesOf(cleo, clock))).toMatchObject({
+      headline: `${dan.nameOf(ben.me)} has handed “meeting” over to ${dan.nameOf(dan.me)}`,
+      text: expect.stringContaining(`. ${dan.nameOf(dan.me)} is now its organiser.`),
+    });
     dan.dismissAll();
     await dan.own.pending().at(-1)?.receipt?.until('decided');
     expect(await toldTo(dan)).toEqual([]);
@@ -118,6 +124,54 @@ describe('a meeting that is handed over', () => {
     await settle(ann);
     expect(await verdictOn(ben.team.mutate.handOver(asked))).toBe('changed-since');
   });
+});
+
+describe('a handover that would put a colleague into two places', () => {
+  it.for([
+    ['a meeting', 'a booking without guests'],
+    ['a booking without guests', 'a meeting'],
+    ['a booking without guests', 'a booking without guests'],
+  ])('is refused: %s, while they have %s', async ([given, theirs]) => {
+    const { ann, ben, dan } = await bensBookings();
+    const [id, hour] = given === 'a meeting' ? ['meeting', 9] : ['alone', 11];
+    const guests = theirs === 'a meeting' && { people: [dan.me, ann.me] };
+    dan.book({ ...bookingAt('other', hour, dan.me), room: 'room-kiln', ...guests });
+    await settle(dan, ben);
+    ben.handOver(id, dan.me, false);
+    await settle(ben);
+    expect(ben.booking(id)?.booking.by).toBe(ben.me);
+    expect(ben.team.conflicts.map((conflict) => noticeOf(conflict, namesOf(ben, clock)))).toMatchObject([{
+      headline: `“${id}” was not handed over`,
+      text: `${ben.nameOf(dan.me)} has another meeting at that time.`,
+    }]);
+  });
+
+  it('is allowed if they do it themselves, so an organiser of two rooms can undo a handover', async () => {
+    const { ann, dan } = await bensBookings();
+    ann.book(bookingAt('first', 15, ann.me));
+    ann.book({ ...bookingAt('second', 15, ann.me), room: 'room-kiln' });
+    ann.steps.group({ words: 'Handed over' }, () => ann.handOver('second', dan.me, false));
+    await settle(ann);
+    expect(ann.booking('second')?.booking.by).toBe(dan.me);
+    ann.undo();
+    await settle(ann);
+    expect(ann.booking('second')?.booking.by).toBe(ann.me);
+  });
+});
+
+it('a member cannot move the end of a colleague’s series', async () => {
+  const { ben, dan } = await bensBookings();
+  ben.book({ ...bookingAt('weekly', 15, ben.me), seriesId: 'weekly' });
+  dan.book(bookingAt('own', 16, dan.me));
+  await settle(ben, dan);
+  const from = dan.seriesRow('weekly') ?? expect.unreachable();
+  const series = { from, to: { ...from, last: 0 } };
+  const { moveSeriesEnd, cancel } = dan.team.mutate;
+  expect(await verdictOn(moveSeriesEnd({ ids: ['weekly'], series }))).toBe('not-organiser');
+  moveSeriesEnd({ ids: ['own'], series });
+  cancel({ id: 'own', series });
+  await settle(dan);
+  expect(dan.seriesRow('weekly')).toEqual(from);
 });
 
 it('the booking of a removed member can go to a colleague, but none can go to them or to a stranger', async () => {

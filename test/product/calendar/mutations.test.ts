@@ -537,7 +537,7 @@ describe('undoing', () => {
     team.run('book', wish('a', at(harbour, 10, 11)));
     const booked = wish('a', at(harbour, 10, 11));
     expect(inverse('book', wish('b', at(harbour, 12, 13))))
-      .toEqual({ name: 'cancel', args: { id: 'b', unlessChanged: true } });
+      .toEqual({ name: 'cancel', args: { id: 'b', unlessChanged: true, isWithdrawn: true } });
     expect(inverse('move', { id: 'a', ...at(kiln, 14, 15), orElse: [] }))
       .toMatchObject({ name: 'move', args: { id: 'a', ...at(harbour, 10, 11), orElse: [] } });
     expect(inverse('edit', { id: 'a', title: 'other', notes: 'x' }))

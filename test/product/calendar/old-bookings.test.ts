@@ -88,6 +88,20 @@ describe('KEEP_MONTHS', () => {
     expect(office.warnings).toEqual([]);
   });
 
+  it('deletes old cancelled dates, and a series once it has no booking left', async () => {
+    const { office, ann } = await openOffice();
+    for (const [seriesId, days] of [['over', [402, 401]], ['running', [400, 7, 6]]] as const)
+      ann.bookSeries({ notes: '', bookings: days.map((ago) => ({ ...bookingOf(ann, `${ago}`, ago), seriesId })) });
+    for (const id of ['401', '400', '6']) ann.cancel(id);
+    await settle(ann);
+    const rowIds = () => ann.team.query((tx) => [...tx.series.all(), ...tx.cancelledDate.all()].map(({ id }) => id));
+    expect(rowIds()).toHaveLength(5);
+
+    await office.restart({ KEEP_MONTHS: '12' });
+    await expect.poll(rowIds, PATIENCE).toEqual(['running', '6']);
+    expect(office.warnings).toEqual([]);
+  });
+
   it('deletes an agenda that is too long for one transaction', async () => {
     const { office, ann } = await openOffice();
     const id = '/'.repeat(200);

@@ -52,7 +52,7 @@ function save(session: Session, draft: Draft, type: (form: BookingForm) => Parti
   const form = { ...shown, ...type(shown) };
   const submission = submissionOf(form, clock);
   if (typeof submission === 'string') throw new Error(submission);
-  const together = since === undefined ? [] : session.series(draft.bookingId ?? '', since);
+  const together = since === undefined ? [] : session.changeableWith(draft.bookingId ?? '', since);
   session.steps.group({ words: 'Saved' }, () =>
     saveForm(session, { open: { draft, form }, submission, newId: 'new', together, clock }));
 }

@@ -1,4 +1,5 @@
 /** The paths and the cookie on which the page and a server with real sign-in have to agree. */
+import { parseCookie, stringifySetCookie } from 'cookie';
 
 export const SIGN_IN_PATH = '/auth/sign-in';
 export const CALLBACK_PATH = '/auth/callback';
@@ -24,15 +25,15 @@ export const userIn = (cookie: string | undefined): string | undefined =>
 const fullName = (origin: URL, name: string): string =>
   (origin.protocol === 'https:' ? `__Host-${name}` : name);
 
-export function readCookie(origin: URL, cookies: string, name: string): string | undefined {
-  const start = `${fullName(origin, name)}=`;
-  return cookies.split(/;\s*/).find((cookie) => cookie.startsWith(start))?.slice(start.length);
-}
+export const readCookie = (origin: URL, cookies: string, name: string): string | undefined =>
+  parseCookie(cookies)[fullName(origin, name)];
 
 /** Browsers keep no cookie for longer than this. */
 export const COOKIE_SECONDS_MAX = 400 * 86_400;
 
 export function cookieText(origin: URL, name: string, value: string, seconds: number): string {
-  const secure = origin.protocol === 'https:' ? '; Secure' : '';
-  return `${fullName(origin, name)}=${value}; Path=/; Max-Age=${seconds}; SameSite=Lax${secure}`;
+  return stringifySetCookie({
+    name: fullName(origin, name), value, path: '/', maxAge: seconds, sameSite: 'lax',
+    secure: origin.protocol === 'https:',
+  });
 }

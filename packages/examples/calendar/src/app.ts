@@ -18,7 +18,7 @@
  * same result from the same data.
  */
 import {
-  defineApp, mutation, reject, REMOVE, type CheckTx, type ReadTx, type Tx,
+  defineApp, mutation, reject, REMOVE, type CheckTx, type Deed, type ReadTx, type Tx,
 } from '@oxbow/sdk';
 import { deleteText, textMutation, textOf } from '@oxbow/sdk/text';
 import { agendaIdOf, rowOfAgenda } from './agenda-id.js';
@@ -48,6 +48,7 @@ import {
   KeepPrivateWordsArgs,
   Looking,
   MoveArgs,
+  MoveSeriesEndArgs,
   newlyAsked,
   NO_WORDS,
   ofVersion1,
@@ -62,7 +63,8 @@ import {
 } from './shapes.js';
 import { LENGTH_MAX_MS } from './shapes.js';
 import type {
-  BlockedBy, Booking, BookSeriesInput, Busy, ChangedSince, HandOverInput, Slot, StillBooked, Wish,
+  BlockedBy, Booking, BookSeriesInput, Busy, CancelSeriesInput, ChangedSince, HandOverInput,
+  Lengthening, Slot, StillBooked, Wish,
 } from './shapes.js';
 import { calendarOf } from './calendar-of.js';
 import {
@@ -73,6 +75,10 @@ import {
 } from './revisions.js';
 import { access } from './rights.js';
 import { PARTS, partsIn, unseenHand, type Seeing } from './seen.js';
+import {
+  addDate, changeSeries, dueAfter, dueOf, keepSeries, refuseLengthening, rememberCancelled,
+  seriesUndone,
+} from './series.js';
 import { isSameName } from './starter.js';
 import { tables } from './tables.js';
 
@@ -287,10 +293,16 @@ function refuseWords(tx: ReadTx<typeof tables>, booking: Worded) {
   return agenda.trim() === '' ? undefined : reject('has-agenda');
 }
 
-const rejectWithReason = (tx: Lookup, booking: Slot & Meeting & Worded) =>
-  refuseId(tx, booking.id) ?? refuseWords(tx, booking) ?? refuse(tx, booking);
+type NewBooking = Omit<Booking, 'createdAt'> & Lengthening;
 
-function put(tx: Tx<typeof tables>, booking: Omit<Booking, 'createdAt'>): void {
+const rejectWithReason = (tx: Lookup, booking: NewBooking) =>
+  refuseId(tx, booking.id)
+  ?? refuseLengthening(tx, booking)
+  ?? refuseWords(tx, booking)
+  ?? refuse(tx, booking);
+
+function put(tx: Tx<typeof tables>, { number, follows: _, ...booking }: NewBooking): void {
+  addDate(tx, booking, number);
   tx.booking.insert({ ...booking, ...resumeRevision(tx, booking.id), createdAt: tx.now });
   engage(tx, booking);
   if (tx.cancelled.has(booking.id)) tx.cancelled.delete(booking.id);
@@ -320,9 +332,10 @@ function putEach(tx: Tx<typeof tables>, { notes, bookings }: BookSeriesInput): n
 }
 
 /** Cancels a booking and tells its guests. If it belongs to somebody else, tells its owner too. */
-function cancel(tx: Tx<typeof tables>, id: string): void {
+function cancel(tx: Tx<typeof tables>, id: string, isWithdrawn = false): void {
   const was = tx.booking.get(id);
   if (was === undefined) return;
+  if (!isWithdrawn) rememberCancelled(tx, was);
   tx.booking.delete(id);
   keepRevision(tx, was);
   for (const space of calendarsOf(was)) tx.in(space).engagement.delete(id);
@@ -332,6 +345,22 @@ function cancel(tx: Tx<typeof tables>, id: string): void {
     tx.cancelled.put({ ...was, cancelledBy: tx.user, cancelledAt: tx.now }, { overwrite: true });
   if (textOf(tx.agenda, agendaIdOf(id)) !== undefined)
     tx.formerAgenda.put({ id, title: was.title, cancelledAt: tx.now }, { overwrite: true });
+}
+
+type Cancelling = Pick<CancelSeriesInput, 'isWithdrawn' | 'series'>;
+
+function cancelAll(tx: Tx<typeof tables>, ids: readonly string[], how: Cancelling): void {
+  deleteOldAgenda(tx);
+  for (const was of ids.flatMap((id) => tx.booking.get(id) ?? [])) keepSeries(tx, was);
+  changeSeries(tx, ids, how.series);
+  for (const id of ids) cancel(tx, id, how.isWithdrawn);
+}
+
+/** How an undo cancels a booking. If it had been cancelled before, it is simply cancelled again. */
+function unbooking(deed: Deed<ReadTx<typeof tables>>, booking: Pick<Booking, 'id' | 'seriesId'>) {
+  const withdrawal = { isWithdrawn: true, ...seriesUndone(deed, booking.seriesId) } as const;
+  const wasCancelled = deed.before.cancelledDate.has(booking.id);
+  return { unlessChanged: true, ...(!wasCancelled && withdrawal) } as const;
 }
 
 /**
@@ -374,7 +403,11 @@ function handedOver(was: Booking, { from, to, stays }: HandOverInput): Booking {
   };
 }
 
-/** Returns the reason if the booking can't be handed over. Nobody gets two meetings at once. */
+/**
+ * Returns the reason if the booking can't be handed over. A colleague must be as free as a new
+ * guest, even if the booking has no guests. Users who take a booking themselves, as in an undo, may
+ * hold several rooms at once.
+ */
 function refuseHandOver(tx: Lookup, asked: HandOverInput) {
   const { id, from, to } = asked;
   const was = tx.booking.get(id);
@@ -383,8 +416,11 @@ function refuseHandOver(tx: Lookup, asked: HandOverInput) {
   if (!tx.person.has(to) || tx.member.get(to)?.role === 'removed') return reject('not-a-colleague');
   const { people = [], ...booking } = handedOver(was, asked);
   if (people.length > PEOPLE_MAX) return reject('too-many-people', { most: PEOPLE_MAX });
-  const newcomers = without(people, was.people ?? []);
-  const detail: Busy = { people: busyIn(tx, { ...booking, people: newcomers }) };
+  const isOwnChoice = to === tx.user;
+  const wanted = people.length > 0 || isOwnChoice ? people : [to];
+  const newcomers = without(wanted, was.people ?? []);
+  const by = isOwnChoice ? to : from;
+  const detail: Busy = { people: busyIn(tx, { ...booking, by, people: newcomers }) };
   return detail.people.length > 0 ? reject('people-busy', detail) : undefined;
 }
 
@@ -396,7 +432,7 @@ const asBefore = (args: unknown): unknown => args;
 
 export const calendar = defineApp({
   name: 'calendar',
-  version: 7,
+  version: 8,
   tables,
   access,
   presence: Looking,
@@ -506,6 +542,7 @@ export const calendar = defineApp({
       spaces: calendarsOf,
       check: (tx, booking) =>
         isNew(tx, booking)
+        && !refuseLengthening(tx, booking)
         && isRoomFree(tx, booking)
         && arePeopleFree(tx, booking),
       apply: (tx, { orElse: _, ...booking }) =>
@@ -515,8 +552,10 @@ export const calendar = defineApp({
           ({ ...booking, ...other, orElse: [] })),
       merge: (tx, booking) =>
         rejectWithReason(tx, booking),
-      inverse: ({ id, people }) =>
-        ({ name: 'cancel', args: { id, unlessChanged: true, ...(people && { people }) } }),
+      inverse: (booking, deed) => {
+        const { id, people } = booking;
+        return { name: 'cancel', args: { id, ...unbooking(deed, booking), ...(people && { people }) } };
+      },
       // Nobody can book in the name of somebody else. Only the server knows for certain who the
       // user is.
       server: { authorize: (tx, a) => tx.user === a.by },
@@ -535,6 +574,16 @@ export const calendar = defineApp({
       inverse: ({ moveId }) => ({ name: 'beginMove', args: { moveId, ids: [] } }),
     }),
 
+    /** Records in a series that its dates `ids` move, each of which has its own `move`. */
+    moveSeriesEnd: mutation({
+      args: MoveSeriesEndArgs,
+      apply: (tx, { ids, series }) => changeSeries(tx, ids, series),
+      inverse: (a, deed) => {
+        const { series } = seriesUndone(deed, a.series.from.id);
+        return { name: 'moveSeriesEnd', args: series ? { ...a, series } : { ...a, ids: [] } };
+      },
+    }),
+
     /**
      * Changes the room, the time or the length. The rules are as strict as for a new booking, and
      * alternatives are possible, too.
@@ -551,9 +600,12 @@ export const calendar = defineApp({
         const to = movedTo(was, a);
         return tx.room.has(to.room) && namesAll(was, a) && arePeopleFree(tx, to);
       },
-      apply: (tx, { id, orElse: _, expected: __, people: ___, seen: ____, moveId, ...to }) => {
+      apply: (tx, a) => {
+        const { id, orElse: _, expected: __, people: ___, seen: ____, moveId, ...to } = a;
         const was = tx.booking.get(id);
         if (was === undefined) return;
+        // Dates that move together take the end of their series along, if it has no row yet.
+        if (moveId === undefined) keepSeries(tx, was);
         const changedAt = to.inFile?.changedAt ?? tx.now;
         const other = givingWay(tx, was, { ...was, ...to }, moveId);
         if (other !== undefined) {
@@ -567,7 +619,8 @@ export const calendar = defineApp({
         const changedBy = { ...was.changedBy, ...hands, place: tx.user };
         const revised = revisionAfterMove(tx, was);
         const mark: string | typeof REMOVE = moveId ?? REMOVE;
-        tx.booking.update(id, { ...to, moveId: mark, changedAt, changedBy, ...revised });
+        const due = dueAfter(was, a);
+        tx.booking.update(id, { ...to, due, moveId: mark, changedAt, changedBy, ...revised });
         engage(tx, { ...was, ...to });
         tellOfMove(tx, was, { ...was, ...to });
       },
@@ -585,14 +638,16 @@ export const calendar = defineApp({
       // The user may undo the move before the server has decided which of the user's choices the
       // booking gets. So the undo accepts the booking in any of these places.
       inverse: (_, { before, asked }) => {
-        const { id, orElse, expected: __, inFile: ___, seen: ____, moveId, ...first } = asked;
+        const { id, orElse, expected: __, inFile, seen: ___, due, moveId, ...first } = asked;
         const was = before.booking.get(id);
         if (was === undefined) return undefined;
         const expected = [first, ...orElse.map((wish) => ({ ...first, ...wish }))];
         const room = expected.some((place) => 'room' in place) ? { room: was.room } : {};
         const times = expected.some((place) => 'start' in place) ? bookable(was) : {};
+        const rule = (due ?? inFile) !== undefined && was.seriesId && { due: dueOf(was) };
         const people = was.people && { people: was.people };
-        return { name: 'move', args: { id, ...room, ...times, orElse: [], moveId, expected, ...people } };
+        const args = { id, ...room, ...times, ...rule, orElse: [], moveId, expected, ...people };
+        return { name: 'move', args };
       },
     }),
 
@@ -753,10 +808,7 @@ export const calendar = defineApp({
         if (a.seen && was && !namesAll(a, { people: everAsked(was) })) return false;
         return a.unlessChanged !== true || otherHand(tx, [a.id]) === undefined;
       },
-      apply: (tx, { id }) => {
-        deleteOldAgenda(tx);
-        cancel(tx, id);
-      },
+      apply: (tx, a) => cancelAll(tx, [a.id], a),
       merge: (tx, a) => refuseCancel(tx, [a.id], a) ?? changedSince(otherHand(tx, [a.id])),
       /** Books the booking again. The server allows this only to the person who had made it. */
       inverse: ({ id }, { before }) => {
@@ -765,21 +817,27 @@ export const calendar = defineApp({
       },
     }),
 
-    /** Books every date that is free, even if others are taken. */
+    /**
+     * Books every date that is free, even if others are taken. It books none if another device has
+     * extended, moved or cancelled the series first.
+     */
     bookSeries: mutation({
       version: 2,
       args: BookSeriesArgs,
       upgrade: { 1: (a: BookSeriesInput) => ({ ...a, bookings: a.bookings.map(inBounds) }) },
-      check: (tx, a) => a.bookings.every((each) => isNew(tx, each) && isRoomFree(tx, each)),
+      check: (tx, a) => a.bookings.every((each) =>
+        isNew(tx, each) && !refuseLengthening(tx, each) && isRoomFree(tx, each)),
       apply: (tx, a) => void putEach(tx, a),
       merge: (tx, a) => {
         const [first] = a.bookings;
-        if (putEach(tx, a) > 0 || first === undefined) return undefined;
-        return rejectWithReason(tx, first);
+        if (first === undefined) return undefined;
+        const isBooked = !refuseLengthening(tx, first) && putEach(tx, a) > 0;
+        return isBooked ? undefined : rejectWithReason(tx, { notes: a.notes, ...first });
       },
-      inverse: (_, { after }) => {
-        const ids = after.booking.all().map(({ id }) => id);
-        return { name: 'cancelSeries', args: { ids, unlessChanged: true } };
+      inverse: (_, deed) => {
+        const booked = deed.after.booking.all();
+        const ids = booked.map(({ id }) => id);
+        return booked[0] && { name: 'cancelSeries', args: { ids, ...unbooking(deed, booked[0]) } };
       },
       server: { authorize: (tx, a) => a.bookings.every(({ by }) => by === tx.user) },
     }),
@@ -789,10 +847,7 @@ export const calendar = defineApp({
       check: (tx, a) => !refuseCancel(tx, a.ids, a) &&
         !a.ids.some((id) => tx.booking.get(id)?.people !== undefined) &&
         (a.unlessChanged !== true || otherHand(tx, a.ids) === undefined),
-      apply: (tx, { ids }) => {
-        deleteOldAgenda(tx);
-        for (const id of ids) cancel(tx, id);
-      },
+      apply: (tx, a) => cancelAll(tx, a.ids, a),
       merge: (tx, a) => refuseCancel(tx, a.ids, a) ?? changedSince(otherHand(tx, a.ids)),
       inverse: (_, { before }) => {
         const were = before.booking.all();

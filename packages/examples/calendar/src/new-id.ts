@@ -1,3 +1,5 @@
+import { bytesToHex, randomBytes } from '@noble/hashes/utils.js';
+
 /**
  * A random id. `crypto.randomUUID` exists only on secure pages (https), and the calendar also runs
  * on others.
@@ -5,5 +7,4 @@
 export const newId = (): string => crypto.getRandomValues(new Uint32Array(4)).join('-');
 
 /** 128 random bits, as 32 hexadecimal digits. */
-export const newSecret = (): string => [...crypto.getRandomValues(new Uint8Array(16))]
-  .map((byte) => byte.toString(16).padStart(2, '0')).join('');
+export const newSecret = (): string => bytesToHex(randomBytes(16));

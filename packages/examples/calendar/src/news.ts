@@ -56,10 +56,10 @@ export function tellOfDecline(tx: Writing, booking: Booking, guest: string): voi
   news.put({ id, kind: 'declined', ...factsOf(tx, booking) }, LATEST_WINS);
 }
 
-/** Tells the old and the new organiser, except for the one who has handed the booking over. */
+/** Tells both organisers and the guests, except for the user who has handed the booking over. */
 export function tellOfHandOver(tx: Writing, was: Booking, taker: string): void {
   const id = handOverKey(was.id);
-  for (const person of [was.by, taker]) {
+  for (const person of new Set([was.by, taker, ...guestsOf(was)])) {
     const { handOver } = tx.in(calendarOf(person));
     if (person !== tx.user)
       handOver.put({ id, kind: 'handed', ...factsOf(tx, was), giver: was.by, taker }, LATEST_WINS);

@@ -82,8 +82,7 @@ it('a monthly booking can keep its weekday, counted from the start or the end of
   expect(days('2026-04-24T07:00Z', 'lastWeekday')).toEqual(['04-24T07:00', '05-29T07:00', '06-26T07:00']);
 });
 
-it('an extended series keeps its rhythm, even if its last date was moved', () => {
-  const after = Date.parse('2026-04-08T15:00Z');
-  expect(dates('2026-03-23T08:00Z', { every: 'fortnight', times: '2', after }))
+it('an extended series goes on in its rhythm after its last date', () => {
+  expect(dates('2026-04-06T07:00Z', { every: 'fortnight', times: '2', isExtension: true }))
     .toEqual(['2026-04-20T07:00', '2026-05-04T07:00']);
 });

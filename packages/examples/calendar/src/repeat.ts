@@ -22,6 +22,21 @@ const RULES: Readonly<Record<Every, (day: Date, first: Date) => boolean>> = {
     RULES.week(day, first) && new Date(day.getTime() + 7 * DAY_MS).getUTCDate() <= 7,
 };
 
+/** The day that contains an instant. Days are given as midnight in UTC, in ms. */
+export function dayAt(instant: number, zone: string): number {
+  const shown = asIfUtc(wallAt(instant, zone));
+  return shown - shown % DAY_MS;
+}
+
+/** True if a series that is counted from the day `first` takes place on `day`. */
+export const isDayOf = (every: Every, first: number, day: number): boolean =>
+  RULES[every](new Date(day), new Date(first));
+
+/** The days of a series from the day `first` on, without end. `step` -1 goes back in time. */
+export function* daysOf(every: Every, first: number, step: 1 | -1 = 1): Generator<number, never> {
+  for (let day = first; ; day += step * DAY_MS) if (isDayOf(every, first, day)) yield day;
+}
+
 /**
  * How a booking repeats, as the user has typed it. Either `times` or `until` says when the series
  * ends, and the other one is empty.
@@ -31,8 +46,8 @@ export interface Repeat {
   readonly times: string;
   /** The last possible day of the series, as YYYY-MM-DD. */
   readonly until: string;
-  /** When a series is extended: the start of its last date. Only later days count. */
-  readonly after?: number;
+  /** True when a series is extended: it goes on from its last date, which doesn't count. */
+  readonly isExtension?: true;
 }
 
 /** The greatest number of dates: enough for every day of a year. */
@@ -42,21 +57,26 @@ const AHEAD_MS = 5 * DATES_MAX * DAY_MS;
 
 /** The time of each date, in order. Empty while neither `times` nor `until` has a valid value. */
 export function datesOf(slot: Slot, repeat: Repeat, zone: string): Slot[] {
-  const { every, times, until, after } = repeat;
+  const { every, times, until, isExtension } = repeat;
   const count = Math.min(until === '' ? Number(times) : DATES_MAX, DATES_MAX);
   if (!(Number.isInteger(count) && count > 0)) return [];
   const first = asIfUtc(wallAt(slot.start, zone));
   const end = until === '' ? Infinity : Date.parse(until) + DAY_MS;
-  const dayOf = (shown: number): number => Math.floor(shown / DAY_MS);
-  const skipped = after === undefined ? 0 : dayOf(asIfUtc(wallAt(after, zone))) - dayOf(first) + 1;
-  const from = first + skipped * DAY_MS;
+  const from = isExtension ? first + DAY_MS : first;
   const dates: Slot[] = [];
   for (let shown = from; shown < Math.min(end, from + AHEAD_MS); shown += DAY_MS) {
     if (dates.length === count) break;
-    if (!RULES[every](new Date(shown), new Date(first))) continue;
+    if (!isDayOf(every, first, shown)) continue;
     dates.push({ room: slot.room, ...spanAt(instantOf(wallOfUtc(shown), zone), slot, zone) });
   }
   return dates;
+}
+
+/** The same room and hours as `slot`, on the day that contains the instant `day`. */
+export function onDayOf(day: number, slot: Slot, zone: string): Slot {
+  const { hour, minute } = wallAt(slot.start, zone);
+  const start = instantOf({ ...wallAt(day, zone), hour, minute, second: 0 }, zone);
+  return { room: slot.room, ...spanAt(start, slot, zone) };
 }
 
 /** How one date of a series was changed. */
@@ -69,15 +89,15 @@ export interface Shift {
 
 /**
  * Applies the same change to another date of the series. Only what has changed is applied: if the
- * user has changed the hour, a date that was moved to another room stays there.
+ * user has changed the hour, a date that was moved to another room stays there. `onDay` is the
+ * date's new day, if it doesn't move by as many days as the changed one.
  */
-export function shifted(date: Slot, { was, to, zone }: Shift): Slot {
+export function shifted(date: Slot, { was, to, zone }: Shift, onDay?: number): Slot {
   const shown = (ms: number): number => asIfUtc(wallAt(ms, zone));
   const timeOf = (ms: number): number => shown(ms) % DAY_MS;
-  const midnight = (ms: number): number => shown(ms) - timeOf(ms);
   const isSameTimes = timeOf(was.start) === timeOf(to.start) && timeOf(was.end) === timeOf(to.end);
   const times = isSameTimes ? date : to;
-  const day = midnight(date.start) + midnight(to.start) - midnight(was.start);
+  const day = onDay ?? dayAt(date.start, zone) + dayAt(to.start, zone) - dayAt(was.start, zone);
   return {
     room: was.room === to.room ? date.room : to.room,
     ...spanAt(instantOf(wallOfUtc(day + timeOf(times.start)), zone), times, zone),

@@ -96,6 +96,7 @@ export const RULES = {
   cancel: { authorize: organiser },
   handOver: { authorize: organiser },
   beginMove: { authorize: organiserOfAll },
+  moveSeriesEnd: { authorize: organiserOfAll },
   cancelSeries: { authorize: organiserOfAll },
   // A guest declines by uninviting themselves, and can take that back.
   uninvite: { authorize: (tx: Caller, a: Guests) => isOnlyCaller(tx, a) || organiser(tx, a) },

@@ -116,6 +116,11 @@ export const Looking = Pointing.extend({
   day: z.string().regex(/^\d{4}-\d\d-\d\d$/),
 });
 
+/** The ways in which a series can repeat (repeat.ts). */
+export const Every =
+  z.enum(['day', 'weekday', 'week', 'fortnight', 'month', 'nthWeekday', 'lastWeekday']);
+export type Every = z.infer<typeof Every>;
+
 /**
  * What a calendar file said about the text of an imported booking when it was last imported.
  * `changedAt` is the time at which the event was last changed, according to the file.
@@ -128,9 +133,15 @@ export const WordsInFile = z.object({
 });
 /**
  * What a calendar file said about an imported booking when it was last imported. `room` is set if
- * the file named one of our rooms.
+ * the file named one of our rooms. `original` is set if the file has moved this date of a series,
+ * and is the start that its rule gives. `seriesEnd` is set on the last date that takes place if the
+ * file has cancelled later ones, and is the start of the last of those. `every` is set if the
+ * file's rule is one of ours.
  */
-const InFile = WordsInFile.extend({ start: Time, end: Time, room: z.exactOptional(Id) });
+const InFile = WordsInFile.extend({
+  start: Time, end: Time, room: z.exactOptional(Id), original: z.exactOptional(Time),
+  seriesEnd: z.exactOptional(Time), every: z.exactOptional(Every),
+});
 export type InFile = z.infer<typeof InFile>;
 
 /**
@@ -147,11 +158,6 @@ const ChangedBy = z.object({
 
 /** Everybody who takes part in a meeting. The person who made the booking comes first. */
 const People = z.array(Id).min(2).max(PEOPLE_MAX);
-
-/** The ways in which a series can repeat (repeat.ts). */
-export const Every =
-  z.enum(['day', 'weekday', 'week', 'fortnight', 'month', 'nthWeekday', 'lastWeekday']);
-export type Every = z.infer<typeof Every>;
 
 const Revision = z.int().min(0);
 
@@ -177,10 +183,12 @@ export const BookingRow = z.object({
    * end are instants. The name is not checked here, because replicas may know different time zones.
    */
   zone: z.exactOptional(Zone),
-  /** All dates of a series have the same value. */
+  /** All dates of a series have the same value, which is the id of its `SeriesRow`. */
   seriesId: z.exactOptional(Id),
-  /** How the series repeats, so that it can be extended. An imported series doesn't have it. */
+  /** The rule by which this date was booked. An imported date doesn't have it. */
   repeats: z.exactOptional(Every),
+  /** Set once a date has moved: the start that the rule of its series gives to it. */
+  due: z.exactOptional(Time),
   /** Set if the booking was imported from a calendar file. */
   inFile: z.exactOptional(InFile),
   changedBy: z.exactOptional(ChangedBy),
@@ -197,6 +205,30 @@ export const BookingRow = z.object({
   declined: z.exactOptional(z.array(Id)),
 });
 export type Booking = z.infer<typeof BookingRow>;
+
+/** How a series goes on if it is extended (series.ts). */
+export const SeriesRow = z.object({
+  id: Id,
+  /** Not set if the series came from a file with a rule that isn't one of ours. */
+  every: z.exactOptional(Every),
+  /** The start that the rule gives to the last date, even if that date was moved or cancelled. */
+  last: Time,
+  /** The id of the last date's booking. */
+  lastId: Id,
+  /** The number of the last date. It rises whenever the series grows. */
+  count: z.int().min(0),
+  /** Who has last moved `last`, together with the dates. */
+  movedBy: z.exactOptional(Id),
+  /** Changes whenever several dates move together, so that an extension can tell. */
+  moveId: z.exactOptional(Id),
+});
+export type Series = z.infer<typeof SeriesRow>;
+export type SeriesEnd = Pick<Series, 'last' | 'every'>;
+
+/** A date of a series, or an imported booking, that a user has cancelled. */
+export const CancelledDateRow =
+  BookingRow.pick({ id: true, seriesId: true, start: true, end: true, due: true, inFile: true });
+export type CancelledDate = z.infer<typeof CancelledDateRow>;
 
 /**
  * A meeting in the personal calendar of a user. `id` is the id of the booking. The user may have no
@@ -430,8 +462,15 @@ export const RemoveFeedArgs = FeedRow.pick({ id: true });
 const kept = {
   createdAt: true, changedAt: true, changedBy: true, revision: true, moveId: true, declined: true,
 } as const;
+const Lengthening = z.object({
+  /** Set for a date that lengthens its series, and counts on from the `count` that the user saw. */
+  number: z.exactOptional(z.int().min(1)),
+  /** Set in an extension: the last booking and the `moveId` of the series that the user saw. */
+  follows: z.exactOptional(SeriesRow.pick({ moveId: true }).extend({ bookingId: Id })),
+});
+export type Lengthening = z.infer<typeof Lengthening>;
 export const BookArgs = BookingRow.omit(kept)
-  .extend(slot)
+  .extend({ ...slot, ...Lengthening.shape })
   .superRefine(checkTimes)
   .refine(revealsNothing, REVEALS)
   .refine(({ by, people = [by] }) => people[0] === by, {
@@ -445,7 +484,7 @@ export const bookArgs = (was: Booking): z.infer<typeof BookArgs> =>
  * own, because somebody may be busy on one of them.
  */
 const Occurrence = BookingRow.omit({ ...kept, people: true })
-  .extend({ notes: z.exactOptional(Notes) });
+  .extend({ notes: z.exactOptional(Notes), ...Lengthening.shape });
 /**
  * `notes` applies to all bookings that have no notes of their own. Otherwise a long text would be
  * sent hundreds of times.
@@ -469,11 +508,29 @@ const unlessChanged = z.exactOptional(z.literal(true));
 /** The changes of other people that the user has seen (seen.ts). An undo does not have it. */
 const seen = z.exactOptional(z.array(z.int()).max(8 * SERIES_MAX));
 /**
+ * `from` is the series as the user saw it. Without `to`, the series is taken back as a whole. With
+ * `keepsEnd`, only its `moveId` changes, because somebody else may have moved its end meanwhile.
+ */
+const SeriesChange = z.object({
+  from: SeriesRow,
+  to: z.exactOptional(SeriesRow),
+  keepsEnd: z.exactOptional(z.literal(true)),
+});
+export type SeriesChange = z.infer<typeof SeriesChange>;
+const cancelling = {
+  unlessChanged,
+  seen,
+  /** Set if an undo or a file takes the booking away, so that a later import may bring it back. */
+  isWithdrawn: z.exactOptional(z.literal(true)),
+  /** Set if an undo takes back dates that have lengthened a series. */
+  series: z.exactOptional(SeriesChange),
+};
+/**
  * `ids` are the dates that the user has seen, so that dates which were added later are not
  * cancelled.
  */
 export const CancelSeriesArgs =
-  z.object({ ids: z.array(Id).min(1).max(SERIES_MAX), unlessChanged, seen });
+  z.object({ ids: z.array(Id).min(1).max(SERIES_MAX), ...cancelling });
 /**
  * Everybody who takes part in the booking, as the author of the update knows it. A mutation must
  * name in advance whose calendars it writes to.
@@ -502,15 +559,17 @@ export const HandOverArgs = z.object({
 }).refine(({ from, to }) => from !== to, { message: 'This is the organiser already.' });
 export type HandOverInput = z.input<typeof HandOverArgs>;
 export const BeginMoveArgs = z.object({ moveId: Id, ids: z.array(Id).max(SERIES_MAX) });
+export const MoveSeriesEndArgs = BeginMoveArgs.pick({ ids: true }).extend({ series: SeriesChange });
 /**
  * A part that is not named stays as it is, because somebody else may have changed it meanwhile.
  * `moveId` belongs to `beginMove`. `expected` is used to undo a move: the places that the move had
- * asked for, including its alternatives.
+ * asked for, including its alternatives. `due` is set if the rule of the series moves as well.
  */
 export const MoveArgs = Wish.extend({
   id: Id,
   orElse: Wishes,
   inFile: z.exactOptional(InFile),
+  due: BookingRow.shape.due,
   moveId: z.optional(Id),
   expected: z.exactOptional(z.array(Wish).max(WISHES_MAX + 1)),
   seen,
@@ -529,7 +588,7 @@ export const EditArgs = Editable.extend({
 export const KeepPrivateWordsArgs =
   z.object({ ids: z.array(Id).min(1).max(SERIES_MAX), title: Title, notes: Notes });
 export const EditPrivateWordsArgs = Words.extend({ id: Id });
-export const CancelArgs = z.object({ id: Id, unlessChanged, seen, people: everybody });
+export const CancelArgs = z.object({ id: Id, ...cancelling, people: everybody });
 export const DismissCancelledArgs = z.object({ id: Id });
 export const DismissInvitationArgs = z.object({ id: Id });
 /**
@@ -542,7 +601,7 @@ export const DismissNewsArgs = NewsRow.pick({ id: true, at: true });
 /** The arguments of `bookSeries` that book cancelled bookings again. */
 export function seriesArgs(bookings: readonly Booking[]): z.infer<typeof BookSeriesArgs> {
   const notes = bookings[0]?.notes ?? '';
-  const own = bookings.map(({ notes: written, ...booking }) =>
+  const own = bookings.toSorted((a, b) => a.start - b.start).map(({ notes: written, ...booking }) =>
     ({ ...booking, ...bookable(booking), ...(written === notes ? {} : { notes: written }) }));
   return BookSeriesArgs.parse({ notes, bookings: own });
 }
@@ -550,12 +609,14 @@ export function seriesArgs(bookings: readonly Booking[]): z.infer<typeof BookSer
 /** The arguments as callers pass them. Fields with a default are optional here. */
 export type BookInput = z.input<typeof BookArgs>;
 export type BookSeriesInput = z.input<typeof BookSeriesArgs>;
+export type CancelSeriesInput = z.input<typeof CancelSeriesArgs>;
 export type MoveInput = z.input<typeof MoveArgs>;
 /** The complete new place of a booking. */
 export interface Relocation extends Slot {
   readonly id: string;
   readonly orElse?: readonly Slot[];
   readonly inFile?: InFile;
+  readonly due?: number;
   /** The id from `beginMove`. */
   readonly moveId?: string | undefined;
 }

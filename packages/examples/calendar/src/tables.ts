@@ -5,8 +5,9 @@
 import { table } from '@oxbow/sdk';
 import { textTable } from '@oxbow/sdk/text';
 import {
-  BookingRow, CancelledRow, EngagementRow, FeedRow, FormerAgendaRow, FormerRevisionRow,
-  HandOverRow, MemberRow, MovedRow, NewsRow, PersonRow, PrivateWordsRow, RoomRevisionRow, RoomRow,
+  BookingRow, CancelledDateRow, CancelledRow, EngagementRow, FeedRow, FormerAgendaRow,
+  FormerRevisionRow, HandOverRow, MemberRow, MovedRow, NewsRow, PersonRow, PrivateWordsRow,
+  RoomRevisionRow, RoomRow, SeriesRow,
 } from './shapes.js';
 
 export const tables = {
@@ -17,8 +18,15 @@ export const tables = {
   booking: table({
     schema: BookingRow,
     key: 'id',
-    indexes: { byRoomStart: ['room', 'start'], byStart: ['start'], byPerson: ['by', 'start'] },
+    indexes: {
+      byRoomStart: ['room', 'start'],
+      byStart: ['start'],
+      byPerson: ['by', 'start'],
+      bySeries: ['seriesId', 'start'],
+    },
   }),
+  series: table({ schema: SeriesRow, key: 'id' }),
+  cancelledDate: table({ schema: CancelledDateRow, key: 'id', indexes: { bySeries: ['seriesId'] } }),
   cancelled: table({
     schema: CancelledRow,
     key: 'id',

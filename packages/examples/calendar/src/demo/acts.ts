@@ -177,7 +177,8 @@ async function* agenda(stage: Stage): AsyncGenerator<Scene, Scene> {
   if (outcome.kind === 'rejected')
     return { text: `${meetingText(meeting, outcome)} Clear the hour from ten to eleven, then replay this act.` };
   const { id } = meeting;
-  stage.device('ben').tidy();
+  await stage.until(() => stage.device('ben').meetings.some((meeting) => meeting.id === id));
+  stage.device('ben').dismissNotices();
   for (const who of SHOWN) stage.device(who).showAgenda(id);
   await stage.device('ann').write(id, (typist) => typist.begin(AGENDA));
   await stage.until(() => isAgreedOn() && stage.device('ben').agenda.lines.length > 1);

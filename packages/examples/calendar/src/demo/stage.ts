@@ -81,7 +81,10 @@ export class Stage implements Store<StageState> {
     await this.goOnline(...SHOWN);
     if (!await this.becomes(() => this.areBoth((each) => each.hasSample))) throw new SampleGone();
     for (const who of SHOWN) this.device(who).tidy();
-    await this.until(() => this.areBoth((each) => each.isInSync && each.bookings.length === 0));
+    await this.until(() => this.areBoth(({ isInSync, bookings, meetings }) =>
+      isInSync && bookings.length + meetings.length === 0));
+    // The notices go last, because a guest is told of the meetings that were just cancelled.
+    for (const who of SHOWN) this.device(who).dismissNotices();
     this.showDay();
   }
 

@@ -2,7 +2,7 @@
  * Remembers the calendars without a server that this browser has. No server could list them, so a
  * user who has lost the address finds them only here.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { withStorage } from '../stores/browser-storage.js';
 
 const Known = z.object({

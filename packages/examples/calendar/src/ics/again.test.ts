@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Booking } from '../shapes.js';
+import { thereOf } from '../testing/there.js';
 import { todoOf, type Todo } from './again.js';
 import { planBookings } from './plan.js';
 import { readCalendar } from './read.js';
@@ -40,12 +41,9 @@ const imported = (first: ReturnType<typeof plan>): Booking[] =>
 const again = (
   there: readonly Booking[], next: ReturnType<typeof plan>, isWhole = true, calledOff = next.slice(0, 0),
 ): Todo =>
-  todoOf(next, {
-    find: (id) => there.find((booking) => booking.id === id),
-    between: (from, to) => there.filter(({ start, end }) => start < to && end > from),
-  }, { whole: isWhole ? window : undefined, calledOff });
+  todoOf(next, thereOf(there), { whole: isWhole ? window : undefined, calledOff });
 
-const UNCHANGED = { fresh: [], moves: [], edits: [], gone: [], differing: [] };
+const UNCHANGED = { fresh: [], moves: [], ends: [], edits: [], gone: [], differing: [], cancelledHere: [] };
 const since = [`LAST-MODIFIED:${utc(day + HOUR)}`];
 
 describe('importing a file again', () => {

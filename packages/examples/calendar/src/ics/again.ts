@@ -4,21 +4,20 @@
  *
  * If the file has changed an event since then, the booking follows the change. If the file has
  * dropped a date of a series, its booking is cancelled. What somebody has changed in this calendar
- * stays, as long as the file still says the same as before. A file never changes a colleague's
- * booking. The user is told of each booking that stays although the file disagrees with it.
+ * stays, as long as the file still says the same as before, and what they have cancelled stays
+ * cancelled. A file never changes a colleague's booking. The user is told of each booking that
+ * stays although the file disagrees with it.
  */
+import { dueOf, endOf, everyOf } from '../series.js';
 import {
   isSameSlot, PRIVATE_TITLE, WordsInFile, type Booking, type BookInput, type EditInput,
-  type Relocation, type Slot,
+  type Relocation, type Series, type SeriesEnd, type Slot,
 } from '../shapes.js';
-import type { Planned } from './plan.js';
+import {
+  foundById, isBooking, matchesOf, startInFile, type Entry, type There,
+} from './matching.js';
+import { bySeries, type Planned } from './plan.js';
 import type { Window } from './recurrence.js';
-
-/** Looks up bookings that are in the calendar now. */
-export interface There {
-  find(id: string): Booking | undefined;
-  between(from: number, to: number): readonly Booking[];
-}
 
 /** What an import would change in the calendar. */
 export interface Todo {
@@ -29,6 +28,7 @@ export interface Todo {
    * place. If two bookings want to swap places, one of them cannot move and stays.
    */
   readonly moves: readonly Relocation[];
+  readonly ends: readonly MovedEnd[];
   /** New titles and notes. */
   readonly edits: readonly EditInput[];
   /** The ids of the bookings to cancel. */
@@ -36,6 +36,15 @@ export interface Todo {
   /** How many events of the file are booked already, at the time and in the room that it says. */
   readonly known: number;
   readonly differing: readonly Difference[];
+  /** The events of the file whose booking somebody has cancelled here, under the id that it had. */
+  readonly cancelledHere: readonly BookInput[];
+}
+
+/** A series that the file has moved. `ids` are its moving dates. Without `end`, its end stays. */
+interface MovedEnd {
+  readonly ids: readonly string[];
+  readonly series: Series;
+  readonly end?: SeriesEnd;
 }
 
 /** A booking that stays as it is, although the file has it in another place or no longer at all. */
@@ -60,89 +69,85 @@ export interface FileFacts {
 export function todoOf(
   plan: readonly Planned[], there: There, { whole, calledOff }: FileFacts,
 ): Todo {
-  const known = knownOf(plan, there);
-  const taken = new Set([...known.values()].map(({ id }) => id));
+  const matches = matchesOf(plan, there, whole);
+  const taken = new Set([...matches.values()].map(({ id }) => id));
   const unmet: Planned[] = [];
+  const cancelledHere: BookInput[] = [];
   const moves: Relocation[] = [];
   const edits: EditInput[] = [];
   const elsewhere: Difference[] = [];
   for (const planned of plan) {
-    const standing = known.get(planned);
-    const before = standing ?? retimed(planned, there, taken);
-    if (before === undefined) {
-      unmet.push(planned);
-      continue;
+    const before = matches.get(planned);
+    if (before === undefined) unmet.push(planned);
+    else if (!isBooking(before)) cancelledHere.push({ ...planned.booking, id: before.id });
+    else {
+      const [move] = moveOf(planned, before);
+      if (move !== undefined && hasMoved(planned, before)) moves.push(move);
+      else if (move !== undefined) elsewhere.push({ booking: before, inFile: move });
+      edits.push(...editOf(planned, before));
     }
-    taken.add(before.id);
-    const [move] = moveOf(planned, before);
-    if (move !== undefined && hasMoved(planned, before)) moves.push(move);
-    else if (move !== undefined) elsewhere.push({ booking: before, inFile: move });
-    edits.push(...editOf(planned, before));
   }
   const user = (plan[0] ?? calledOff[0])?.booking.by;
-  const isOwn = ({ by }: Booking): boolean => by === user;
   const dropped = whole ? goneOf(plan, there.between(whole.from, whole.to), taken) : [];
-  const gone = dropped.filter(isOwn);
-  const fresh: BookInput[] = [];
-  for (const planned of unmet) {
-    const at = gone.findIndex((each) => isOfWeek(planned.booking, each));
-    if (at < 0) fresh.push(planned.booking);
-    else for (const before of gone.splice(at, 1)) moves.push(...moveOf(planned, before));
-  }
-  const cancelled = offOf(calledOff, there, taken);
-  const off = new Set([...gone, ...cancelled.filter(isOwn)].map(({ id }) => id));
-  const ofOthers = new Map([...dropped, ...cancelled].filter((booking) => !isOwn(booking))
-    .map((booking) => [booking.id, { booking, inFile: undefined }]));
+  const off = [...new Map([...dropped, ...offOf(calledOff, there, taken)]
+    .map((booking) => [booking.id, booking])).values()];
+  const ofOthers = off.filter(({ by }) => by !== user)
+    .map((booking) => ({ booking, inFile: undefined }));
   const changed = new Set([...moves, ...edits, ...elsewhere.map(({ booking }) => booking)]
     .map(({ id }) => id));
+  const ends = endsOf(matches, new Set(moves.map(({ id }) => id)), there);
   return {
-    fresh, moves: inOrder(moves, there), edits, gone: [...off],
-    known: plan.length - fresh.length - changed.size,
-    differing: [...elsewhere, ...ofOthers.values()],
+    fresh: numbered(unmet, ends, there), moves: inOrder(moves, there), ends, edits,
+    gone: off.filter(({ by }) => by === user).map(({ id }) => id),
+    known: plan.length - unmet.length - cancelledHere.length - changed.size,
+    differing: [...elsewhere, ...ofOthers],
+    cancelledHere,
   };
 }
 
 /**
- * Some files change one date of a series and do not contain the series. If that is the first date,
- * its booking has the id of the series. Returns that booking.
+ * The end of a series follows a new rule in the file, unless its last date stays where it is.
+ * `moved` has the ids of the bookings that follow the file.
  */
-function firstDate({ ofFirst }: Planned, { find }: There): Booking | undefined {
-  const first = ofFirst && find(ofFirst.id);
-  return first?.inFile?.start === ofFirst?.original ? first : undefined;
+function endsOf(
+  matches: ReadonlyMap<Planned, Entry>, moved: ReadonlySet<string>, there: There,
+): MovedEnd[] {
+  return [...bySeries([...matches.keys()])].flatMap(([seriesId, dates]): MovedEnd[] => {
+    const moving = dates.flatMap((planned) => {
+      const entry = matches.get(planned);
+      if (entry === undefined || !moved.has(entry.id)) return [];
+      const isRetimed = dueOf(planned.booking) !== (entry.inFile?.original ?? startInFile(entry));
+      return isRetimed || planned.inFile.original === undefined ? { id: entry.id, isRetimed } : [];
+    });
+    const ids = moving.map(({ id }) => id);
+    const series = there.series(seriesId);
+    const last = there.datesOf(seriesId).toSorted((a, b) => dueOf(a) - dueOf(b)).at(-1);
+    if (series === undefined || last === undefined) return [];
+    const planned = dates.find((date) => matches.get(date)?.id === last.id);
+    const isStaying = planned === undefined || (isBooking(last) && !moved.has(last.id))
+      || !moving.some(({ isRetimed }) => isRetimed);
+    if (isStaying) return ids.length > 1 ? [{ ids, series }] : [];
+    const every = everyOf(planned.booking);
+    return [{ ids, series, end: { last: endOf(planned.booking), ...(every && { every }) } }];
+  });
 }
-
-function knownOf(plan: readonly Planned[], there: There): ReadonlyMap<Planned, Booking> {
-  const { find } = there;
-  const ids = new Set(plan.map(({ booking }) => booking.id));
-  const known = new Map<Planned, Booking>();
-  for (const planned of plan) {
-    const { booking: { id }, formerId } = planned;
-    const standing = find(id) ?? firstDate(planned, there)
-      ?? (ids.has(formerId) ? undefined : find(formerId));
-    if (standing !== undefined) known.set(planned, standing);
-  }
-  return known;
-}
-
-const HALF_DAY_MS = 12 * 3_600_000;
 
 /**
- * Finds the booking of an occurrence after the file has changed the hour of its whole series. An
- * occurrence is identified by its original time, so after such a change all of them look new.
- *
- * The right booking belongs to the same series, is less than half a day away, and is no longer in
- * the file at its old time. If a booking begins at exactly the new time, it is the right one, even
- * if somebody else has booked it.
+ * Numbers the dates that lengthen their series. If another device imports a different version of
+ * the file at the same time, their ids differ, and only the numbers show that they are the same.
  */
-function retimed(
-  { booking }: Planned, { between }: There, taken: ReadonlySet<string>,
-): Booking | undefined {
-  const { seriesId, by, start } = booking;
-  if (seriesId === undefined) return undefined;
-  const near = between(start - HALF_DAY_MS, start + HALF_DAY_MS)
-    .filter((each) => each.seriesId === seriesId && !taken.has(each.id));
-  return near.find((each) => each.start === start)
-    ?? near.find((each) => each.by === by && Math.abs(each.start - start) < HALF_DAY_MS);
+function numbered(plan: readonly Planned[], ends: readonly MovedEnd[], there: There): BookInput[] {
+  const inTurn = new Map([...bySeries(plan)].map(([seriesId, planned]) => {
+    const series = there.series(seriesId);
+    const last = (ends.find((moved) => moved.series.id === seriesId)?.end ?? series)?.last ?? -1;
+    let number = series?.count ?? 0;
+    const dates = planned.map(({ booking }) => booking).sort((a, b) => dueOf(a) - dueOf(b))
+      .map((date) => (dueOf(date) > last ? { ...date, number: ++number } : date));
+    return [planned[0], dates];
+  }));
+  // A series keeps its place in the file, which decides between two events that want one room.
+  return plan.flatMap((planned) =>
+    (planned.booking.seriesId === undefined ? planned.booking : inTurn.get(planned) ?? []));
 }
 
 /**
@@ -154,7 +159,7 @@ const changeOf = ({ inFile, changedAt, createdAt }: Booking): number =>
 
 /**
  * The bookings that the file has dropped: it has their series, changed later than the booking, but
- * no longer their date.
+ * no longer their date. Another calendar can't have dropped the dates of an extension made here.
  *
  * A file that this calendar has exported lists all bookings of that moment. It does not say when a
  * missing one was cancelled, so the time of the export counts as the time of the change.
@@ -167,8 +172,12 @@ function goneOf(
     const changedAt = writtenAt ?? inFile.changedAt ?? 0;
     changes.set(seriesId, Math.max(changedAt, changes.get(seriesId) ?? 0));
   }
+  const foreign = new Set(plan.filter(({ writtenAt }) => writtenAt === undefined)
+    .map(({ booking }) => booking.seriesId));
+  const isAddedHere = ({ repeats, seriesId }: Booking): boolean =>
+    repeats !== undefined && foreign.has(seriesId);
   return standing.filter((each) => each.seriesId !== undefined && !taken.has(each.id)
-    && (changes.get(each.seriesId) ?? 0) > changeOf(each));
+    && !isAddedHere(each) && (changes.get(each.seriesId) ?? 0) > changeOf(each));
 }
 
 /**
@@ -179,23 +188,13 @@ function offOf(
   calledOff: readonly Planned[], there: There, taken: ReadonlySet<string>,
 ): Booking[] {
   return calledOff.flatMap((planned) => {
-    const { booking, formerId, inFile: { changedAt } } = planned;
-    const standing =
-      there.find(booking.id) ?? firstDate(planned, there) ?? there.find(formerId);
-    if (standing === undefined || taken.has(standing.id)) return [];
+    const { changedAt } = planned.inFile;
+    const standing = foundById(planned, there);
+    if (standing === undefined || !isBooking(standing) || taken.has(standing.id)) return [];
     const isOlder = changedAt !== undefined && changedAt < (standing.inFile?.changedAt ?? 0);
     return isOlder ? [] : [standing];
   });
 }
-
-const HALF_WEEK_MS = 7 * HALF_DAY_MS;
-
-/**
- * If a series moves to another day of the week, each date stays within half a week of its old
- * place. True if `before` can be the old booking of this date.
- */
-const isOfWeek = (booking: BookInput, before: Booking): boolean =>
-  before.seriesId === booking.seriesId && Math.abs(before.start - booking.start) < HALF_WEEK_MS;
 
 /**
  * A file changes only the user's own bookings, and only if the file is not older than the last one

@@ -7,6 +7,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import type { Booking } from '../shapes.js';
 import { offsetAt } from '../zone.js';
+import { thereOf } from '../testing/there.js';
 import { importingOf } from './importing.js';
 import { readCalendar, type CalendarEvent, type ReadResult } from './read.js';
 
@@ -362,7 +363,7 @@ it('the import offers to remove a booking if a later file cancels all its events
   const rooms = [{ id: 'kiln', name: 'Kiln', colour: '#aa0000', capacity: 4 }];
   const importing = (result: ReadResult, there: readonly Booking[]) => importingOf(result, {
     rooms, fallbackRoom: undefined, by: 'ada', localZone: 'Europe/Berlin', whole: undefined,
-    there: { find: (id) => there.find((each) => each.id === id), between: () => there },
+    there: thereOf(there),
   }).todo;
   const off = readFileSync(new URL('cancellation-of-the-whole-file.ics', folder), 'utf8');
   const before = readCalendar(off.replace('METHOD:CANCEL', 'METHOD:REQUEST'), { window, localZone: 'UTC' });

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import type { Booking } from '../shapes.js';
+import { thereOf } from '../testing/there.js';
 import { importingOf } from './importing.js';
 import { readCalendar } from './read.js';
 
@@ -21,10 +22,7 @@ function file(title = 'Sync') {
 function importing(fallbackRoom: string | undefined, there: readonly Booking[] = [], read = file()) {
   return importingOf(read, {
     rooms, fallbackRoom, by: 'ada', localZone: 'UTC', whole: window,
-    there: {
-      find: (id) => there.find((booking) => booking.id === id),
-      between: (from, to) => there.filter(({ start, end }) => start < to && end > from),
-    },
+    there: thereOf(there),
   });
 }
 

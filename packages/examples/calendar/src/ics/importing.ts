@@ -3,8 +3,9 @@
  * is booked.
  */
 import type { Room } from '../shapes.js';
-import { todoOf, type There, type Todo } from './again.js';
+import { todoOf, type Todo } from './again.js';
 import { matchOf } from './location.js';
+import type { There } from './matching.js';
 import { planBookings, type PlanOptions } from './plan.js';
 import type { CalendarEvent, ReadResult } from './read.js';
 import type { Window } from './recurrence.js';
@@ -13,6 +14,8 @@ export interface ImportOptions extends PlanOptions {
   readonly there: There;
   /** In this time, we know all dates on which the file's events repeat (see `FileFacts`). */
   readonly whole: Window | undefined;
+  /** True if the user wants the events back whose bookings were cancelled here. */
+  readonly isRestoring?: boolean;
 }
 
 /** A location that doesn't name one room for certain. */
@@ -48,9 +51,10 @@ export function importingOf(
   const placing = { ...options, fallbackRoom: fallbackRoom ?? rooms[0]?.id };
   const plan = planBookings(events, placing);
   const todo = todoOf(plan, there, { whole, calledOff: planBookings(calledOff, placing) });
-  const unsure = new Set(plan.filter(({ isUnsure }) => isUnsure).map(({ booking }) => booking.id));
-  const fresh = todo.fresh.filter(({ id, inFile }) =>
-    !unsure.has(id) && (fallbackRoom ?? inFile?.room) !== undefined);
-  const roomless = todo.fresh.length - fresh.length;
+  const unsure = new Set(plan.filter(({ isUnsure }) => isUnsure).map(({ inFile }) => inFile));
+  const wanted = options.isRestoring ? [...todo.cancelledHere, ...todo.fresh] : todo.fresh;
+  const fresh = wanted.filter(({ inFile }) =>
+    inFile !== undefined && !unsure.has(inFile) && (fallbackRoom ?? inFile.room) !== undefined);
+  const roomless = wanted.length - fresh.length;
   return { todo: { ...todo, fresh }, count: plan.length - roomless, roomless };
 }

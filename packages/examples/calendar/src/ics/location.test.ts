@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Booking } from '../shapes.js';
+import { thereOf } from '../testing/there.js';
 import { importingOf, roomQuestionsOf } from './importing.js';
 import { matchOf } from './location.js';
 import { readCalendar } from './read.js';
@@ -38,7 +39,7 @@ describe('an event whose location fits two rooms', () => {
   const read = readCalendar(text, { window, localZone: 'UTC' });
 
   function importing(answer: string, standing?: Booking) {
-    const there = { find: () => standing, between: () => [] };
+    const there = thereOf(standing ? [standing] : []);
     const chosenRooms = new Map([[location, answer]]);
     return importingOf(read, { rooms, chosenRooms, fallbackRoom: 'Kiln', by: 'ada', localZone: 'UTC', whole: window, there });
   }

@@ -150,9 +150,13 @@ export function planBookings(events: readonly CalendarEvent[], options: PlanOpti
     const shared = event.series ?? (parts.length > 1 ? nameOfEvent(event) : undefined);
     return parts.map(({ start, end }, part): Planned => {
       const { id, ...otherIds } = idsOf(event, start, part);
+      const { original = start, seriesEnd, every } = event;
       const inFile = {
         start,
         end,
+        ...(parts.length === 1 && original !== start && original >= 0 && { original }),
+        ...(parts.length === 1 && seriesEnd !== undefined && { seriesEnd }),
+        ...(parts.length === 1 && every && { every }),
         ...(named === undefined ? {} : { room: named }),
         ...(event.changedAt === undefined ? {} : { changedAt: event.changedAt }),
         ...(event.unsaid?.includes('title') ? {} : { title: digest(event.title) }),
@@ -174,4 +178,14 @@ export function planBookings(events: readonly CalendarEvent[], options: PlanOpti
     });
   });
   return [...new Map(planned.map((each) => [each.booking.id, each])).values()];
+}
+
+/** The dates of each series in the plan, by the id of the series. */
+export function bySeries(plan: readonly Planned[]): ReadonlyMap<string, readonly Planned[]> {
+  const found = new Map<string, Planned[]>();
+  for (const planned of plan) {
+    const { seriesId } = planned.booking;
+    if (seriesId !== undefined) found.set(seriesId, [...(found.get(seriesId) ?? []), planned]);
+  }
+  return found;
 }

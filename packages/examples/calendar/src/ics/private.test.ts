@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import type { Booking } from '../shapes.js';
+import { thereOf } from '../testing/there.js';
 import { importingOf } from './importing.js';
 import { readCalendar } from './read.js';
 
@@ -13,8 +14,7 @@ const TUESDAY = ['UID:a', 'RECURRENCE-ID:20260505T080000Z', 'DTSTART:20260505T10
 function todoOf(events: readonly (readonly string[])[], there: readonly Booking[] = []) {
   const lines = events.flatMap((event) => ['BEGIN:VEVENT', 'DURATION:PT1H', ...event, 'END:VEVENT']);
   const read = readCalendar(['BEGIN:VCALENDAR', ...lines, 'END:VCALENDAR'].join('\r\n'), { window, localZone: 'UTC' });
-  const find = (id: string) => there.find((booking) => booking.id === id);
-  return importingOf(read, { rooms, fallbackRoom: 'Blue', by: 'ada', localZone: 'UTC', whole: window, there: { find, between: () => there } }).todo;
+  return importingOf(read, { rooms, fallbackRoom: 'Blue', by: 'ada', localZone: 'UTC', whole: window, there: thereOf(there) }).todo;
 }
 
 const booked = (...events: (readonly string[])[]): Booking[] =>

@@ -3,7 +3,7 @@
  * limited time. A part that cannot be read is reported with its line number. Everything else is
  * imported.
  */
-import { TIME_MAX } from '../shapes.js';
+import { TIME_MAX, type Every } from '../shapes.js';
 import { asIfUtc, wallOfUtc, type Wall } from '../zone.js';
 import { decodeFile } from './encoding.js';
 import {
@@ -14,6 +14,8 @@ import { nameOfEvent, withoutPrivateWords } from './private.js';
 import {
   endOf, isSeries, occurrences, originalStart, type Occurrence, type Span, type Window,
 } from './recurrence.js';
+import { dayOfWall } from './rrule.js';
+import { everyIn } from './rule.js';
 import { Zones, type Zone } from './zones.js';
 
 export interface CalendarEvent extends Span {
@@ -42,6 +44,10 @@ export interface CalendarEvent extends Span {
    * uid it identifies the date. Undefined for the first date.
    */
   readonly original: number | undefined;
+  /** On the last date that takes place, if the file cancels later ones: when the series ends. */
+  readonly seriesEnd?: number;
+  /** Set if the series repeats by one of the rules that this calendar has. */
+  readonly every?: Every;
   /**
    * True if the event changes one date of a series that is not in this file. Invitations by mail
    * are often like that.
@@ -205,6 +211,8 @@ const ALWAYS: Window = { from: 0, to: TIME_MAX };
 interface Found {
   readonly event: CalendarEvent;
   readonly cancelled: boolean;
+  /** The start that the rule gives to this date. */
+  readonly original: number;
 }
 
 const isNewer = (a: ParsedEvent, b: ParsedEvent): boolean => {
@@ -291,14 +299,17 @@ function eventsOf(
     return event === undefined ? [] : [{ original, event }];
   });
   const isOfSeries = same.some(isSeries);
+  const every = first && everyOf(first);
   const foundOf = (event: ParsedEvent, span: Span, original: number, id?: string): Found => {
     const { line, uid, title, notes, location, isNote, changedAt, writtenAt, start } = event;
     const isFirst = uid !== '' && first !== undefined && original === instantOf(first.start);
     return {
       cancelled: event.cancelled,
+      original,
       event: {
         ...span, line, uid, title, notes, location, isNote, changedAt, writtenAt,
         ...(event.isPrivate && { isPrivate: true }),
+        ...(every && { every }),
         zone: start.zone.iana,
         id,
         original: isFirst ? undefined : original,
@@ -320,17 +331,33 @@ function eventsOf(
       if (isForLater) problems.push({ line, reason: LATER_UNKNOWN });
     return found;
   }
-  const dates = datesOf(first, options.window, problems).filter(({ start }) => !gone.has(start));
+  const ofRule = datesOf(first, options.window, problems);
+  const dates = ofRule.filter(({ start, isExcepted }) => !isExcepted && !gone.has(start));
   // Another calendar may have changed the series but kept our list of ids. If the list no longer
   // has one id for each date, it cannot be used.
   const ids = first.ids.length === dates.length ? first.ids : [];
-  return found.concat(dates.map((date, index) => {
+  const all = found.concat(dates.map((date, index) => {
     const { start, wall, zone, length } = date;
     const change = later.findLast(({ original }) => original <= start);
     return change === undefined
       ? foundOf(first, { start, end: endOf(wall, zone, length) }, start, ids[index])
       : foundOf(change.event, movedWith(change, date, first), start, ids[index]);
   }));
+  return withSeriesEnd(all, ofRule.at(-1)?.start);
+}
+
+function everyOf({ rules, exceptRules, extra, start }: ParsedEvent): Every | undefined {
+  const [rule, other] = rules;
+  const isPlain = other === undefined && exceptRules.length + extra.length === 0;
+  return rule && isPlain ? everyIn(rule.text, dayOfWall(start.wall)) : undefined;
+}
+
+/** Without this, an extension would book the last dates of the rule, which the file cancels. */
+function withSeriesEnd(found: Found[], seriesEnd: number | undefined): Found[] {
+  const last = found.filter(({ cancelled }) => !cancelled)
+    .toSorted((a, b) => a.original - b.original).at(-1);
+  if (last === undefined || seriesEnd === undefined || seriesEnd <= last.original) return found;
+  return found.with(found.indexOf(last), { ...last, event: { ...last.event, seriesEnd } });
 }
 
 /** Some programs copy the series' rule into each changed date, and then nothing is left out. */

@@ -1,6 +1,6 @@
 /**
- * Lists the dates of a series within a limited time: those of its rules and the extra dates,
- * without the exceptions.
+ * Lists the dates of a series within a limited time: those of its rules and the extra dates. The
+ * exceptions are only marked, because the series may end with one.
  */
 import { SERIES_MAX } from '../shapes.js';
 import { wallOfUtc, type Wall } from '../zone.js';
@@ -19,6 +19,8 @@ export interface Span {
 export interface Occurrence extends Moment {
   readonly start: number;
   readonly length: Length;
+  /** True if EXDATE excludes this date. */
+  readonly isExcepted?: boolean;
 }
 
 /** The day that an exception names, as midnight in UTC. */
@@ -71,7 +73,7 @@ export function occurrences(event: ParsedEvent, window: Window): Occurrence[] {
     throw new Error(`it repeats more than ${SERIES_MAX} times`);
   const isExcepted = exceptions(except);
   return [...found.values()]
-    .filter((occurrence) => !isExcepted(occurrence))
+    .map((occurrence) => ({ ...occurrence, isExcepted: isExcepted(occurrence) }))
     .sort((a, b) => a.start - b.start);
 }
 

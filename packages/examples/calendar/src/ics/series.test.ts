@@ -2,8 +2,8 @@ import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { runs } from '../../../../../test/chance.js';
 import { datesOf } from '../repeat.js';
-import type { Every } from '../shapes.js';
-import type { Booking } from '../shapes.js';
+import { Every, type Booking } from '../shapes.js';
+import { thereOf } from '../testing/there.js';
 import { todoOf, type Todo } from './again.js';
 import { planBookings } from './plan.js';
 import { readCalendar } from './read.js';
@@ -38,10 +38,10 @@ function readBack(text: string) {
   return planBookings(events, { rooms, fallbackRoom: 'blue', by: 'ada', localZone });
 }
 
-const importing = (text: string, there: readonly Booking[]): Todo => todoOf(readBack(text), {
-  find: (id) => there.find((each) => each.id === id),
-  between: (from, to) => there.filter(({ start, end }) => start < to && end > from),
-}, { whole: window, calledOff: [] });
+const importing = (text: string, there: readonly Booking[]): Todo =>
+  todoOf(readBack(text), thereOf(there), { whole: window, calledOff: [] });
+
+const ALL_KNOWN = { fresh: [], moves: [], ends: [], edits: [], gone: [], known: 5, differing: [], cancelledHere: [] };
 
 const placesOf = (bookings: readonly Pick<Booking, 'id' | 'start' | 'end' | 'title' | 'seriesId'>[]) =>
   new Map(bookings.map(({ id, start, end, title, seriesId }) => [id, { start, end, title, seriesId }]));
@@ -71,6 +71,19 @@ it('a series is written with its cancelled dates and with the changed ones', () 
   comesBack(left);
 });
 
+it('a private series is marked as private, and a private date doesn’t hide the words of the others', () => {
+  const dates = series('week', '05-04T08:00', { times: 3 });
+  const hidden = (date: Booking): Booking => ({ ...date, title: 'Private', isPrivate: true });
+  const privacyOf = (bookings: readonly Booking[]) => readBack(written(bookings))
+    .map(({ booking: { id, title, isPrivate = false } }) => `${id} ${title} ${isPrivate}`).sort();
+  expect(written(dates)).not.toContain('CLASS');
+  expect(written(dates.map(hidden))).toContain('\r\nCLASS:PRIVATE\r\n');
+  expect(privacyOf(dates.map(hidden))).toEqual(['s Private true', 's-2 Private true', 's-3 Private true']);
+  const mixed = dates.map((date) => (date.id === 's-2' ? hidden(date) : date));
+  expect(privacyOf(mixed)).toEqual(['s Sync false', 's-2 Private true', 's-3 Sync false']);
+  expect(importing(written(mixed, 'Blue', HOUR), mixed)).toEqual({ ...ALL_KNOWN, known: 3 });
+});
+
 it('a series of whole days is written without times, and is a set of bookings again when it is imported', () => {
   const days = series('day', '10-23T22:00', { hours: 24 });
   expect(written(days)).toContain('VALUE=DATE:20261024\r\n');
@@ -81,7 +94,8 @@ it('a series of whole days is written without times, and is a set of bookings ag
 it('a series can be read back unchanged, whatever was done to its dates', async () => {
   const change = fc.record({ at: fc.nat(20), minutes: fc.integer({ min: -20_000, max: 20_000 }) });
   const any = fc.record({
-    every: fc.constantFrom('day', 'weekday', 'week', 'month'),
+    every: fc.constantFrom(...Every.options),
+    hasRow: fc.boolean(),
     quarter: fc.nat(365 * 96),
     times: fc.integer({ min: 1, max: 20 }),
     hours: fc.constantFrom(1, 8, 24),
@@ -89,9 +103,12 @@ it('a series can be read back unchanged, whatever was done to its dates', async 
     moved: fc.array(change, { maxLength: 4 }),
     cancelled: fc.nat(20),
   });
-  await fc.assert(fc.property(any, ({ every, quarter, moved, cancelled, ...options }) => {
+  await fc.assert(fc.property(any, ({ every, hasRow, quarter, moved, cancelled, ...options }) => {
     const from = new Date(Date.UTC(2026, 0) + quarter * HOUR / 4).toISOString().slice(5, 16);
-    const dates = series(every, from, options)
+    const booked = series(every, from, options);
+    const row = { id: 's', every, last: booked.at(-1)?.start ?? 0, lastId: 's', count: booked.length };
+    const dates = booked
+      .map((date) => (hasRow ? { ...date, series: row, due: date.start } : date))
       .map((date, index) => later(date, (moved.find(({ at }) => at === index)?.minutes ?? 0) * 60_000))
       .filter((_, index) => index === 0 || index !== cancelled);
     comesBack(dates.toSorted((a, b) => a.start - b.start));
@@ -102,7 +119,7 @@ it('a series is recognised even if another calendar has removed the property tha
   for (const by of ['ada', 'grace']) {
     const there = series('week', '05-04T08:00').map((each) => ({ ...each, by }));
     const todo = importing(written(there).replace(/X-OXBOW-IDS.*\r\n/g, ''), there);
-    expect(todo).toEqual({ fresh: [], moves: [], edits: [], gone: [], known: 5, differing: [] });
+    expect(todo).toEqual(ALL_KNOWN);
   }
 });
 
@@ -111,7 +128,7 @@ it('a series is recognised after its first date was moved behind the other dates
   if (first === undefined) throw new Error('too few');
   const there = [...others, later(first, 36 * DAY)];
   const text = written(there).replace(/X-OXBOW-IDS.*\r\n/g, 'LAST-MODIFIED:20260501T000000Z\r\n');
-  expect(importing(text, there)).toEqual({ fresh: [], moves: [], edits: [], gone: [], known: 5, differing: [] });
+  expect(importing(text, there)).toEqual(ALL_KNOWN);
 });
 
 it('a series keeps its rule if one date was moved far away, even by centuries', () => {

@@ -3,6 +3,7 @@
  * without the cancelled dates, and a separate event for each date that differs (RFC 5545 §3.8.4.4).
  */
 import ICAL from 'ical.js';
+import { dayAt } from '../repeat.js';
 import { SERIES_MAX } from '../shapes.js';
 import { asIfUtc, fillsDay, instantsOf, wallAt, wallOfUtc, type Wall } from '../zone.js';
 import { ruled } from './rule.js';
@@ -36,6 +37,12 @@ function usualOf(dates: readonly Exported[]): Exported {
     .reduce((usual, date) => (timesOf(date) > timesOf(usual) ? date : usual));
 }
 
+const clocksOf = ({ zone }: Exported): string => (isNamed(zone) ? zone : 'UTC');
+
+/** The local time of day at an instant, in the zone of a date. */
+const timeOf = (instant: number, date: Exported): number =>
+  asIfUtc(wallAt(instant, clocksOf(date))) % DAY_MS;
+
 const ONE_DAY = new ICAL.Duration({ days: 1 });
 
 /** In hours and minutes, not in days: some days have only 23 hours. */
@@ -44,21 +51,29 @@ function lengthOf({ start, end }: Exported): ICAL.Duration {
   return new ICAL.Duration({ minutes: Math.floor(seconds / 60), seconds: seconds % 60 });
 }
 
-/** `dates` must be in order. `at` is the time at which the file is written. */
+/**
+ * The event repeats on the days and at the hour at which the series goes on. `dates` must be in
+ * order, and `at` is the time at which the file is written.
+ */
 export function seriesOf(id: string, dates: readonly Exported[], at: number): ICAL.Component[] {
-  const usual = usualOf(dates);
+  const { every, last, count = 0 } = dates[0]?.series ?? {};
+  const onTime =
+    dates.filter((date) => timeOf(date.start, date) === timeOf(last ?? date.start, date));
+  const usual = usualOf(onTime.length > 0 ? onTime : dates);
   const zone = isNamed(usual.zone) ? usual.zone : undefined;
-  const clocks = zone ?? 'UTC';
+  const clocks = clocksOf(usual);
   const isDate = zone !== undefined && fillsDay(usual, zone);
-  const shown = ({ start }: Exported): number => asIfUtc(wallAt(start, clocks));
-  const wallOn = (day: number): Wall => ({ ...wallOfUtc(day + shown(usual) % DAY_MS), isDate });
+  const time = timeOf(isDate ? usual.start : last ?? usual.start, usual);
+  const wallOn = (day: number): Wall => ({ ...wallOfUtc(day + time), isDate });
   // If the clocks skip a local time or show it twice, programs disagree which instant is meant.
   // Such a date gets an event of its own.
   const isUsual = (date: Exported, day: number): boolean => {
     const [start, again] = instantsOf(wallOn(day), clocks);
     return start === date.start && again === undefined && lookOf(date) === lookOf(usual);
   };
-  const { rule, places } = ruled(dates, (date) => shown(date) - shown(date) % DAY_MS);
+  const known =
+    every && last !== undefined ? { every, count, lastDay: dayAt(last, clocks) } : undefined;
+  const { rule, places } = ruled(dates, ({ start, due = start }) => dayAt(due, clocks), known);
   // An import stops after `SERIES_MAX` dates. A longer series is written as single events.
   if (places.length > SERIES_MAX)
     return dates.map((date) => timedEventOf(date, { uid: uidOf(date.id), at }));

@@ -310,5 +310,7 @@ it('a file that build a0870e5 exported gives the same bookings as in that build'
   const inOrder = (bookings: readonly { readonly id: string }[]) =>
     bookings.toSorted((a, b) => a.id.localeCompare(b.id));
   expect(problems).toEqual([]);
-  expect(inOrder(plan.map(({ booking }) => booking))).toEqual(inOrder(JSON.parse(fixture('json'))));
+  // That build didn't store the rule, or where it has a date that was moved.
+  const bookings = plan.map(({ booking, inFile: { original: _, every: __, ...inFile } }) => ({ ...booking, inFile }));
+  expect(inOrder(bookings)).toEqual(inOrder(JSON.parse(fixture('json'))));
 });

@@ -33,6 +33,18 @@ function bySeries(bookings: readonly Exported[]): ReadonlyMap<string, readonly E
   return found;
 }
 
+/**
+ * One private date makes its whole series private for an import (private.ts). So the private dates
+ * of an otherwise public series are written as events of their own.
+ */
+function eventsOf(id: string, dates: readonly Exported[], at: number): ICAL.Component[] {
+  const alone = (date: Exported): ICAL.Component => timedEventOf(date, { uid: uidOf(date.id), at });
+  if (dates.every(({ seriesId }) => seriesId === undefined)) return dates.map(alone);
+  const open = dates.filter(({ isPrivate }) => !isPrivate);
+  if (open.length === 0) return seriesOf(id, dates, at);
+  return [...seriesOf(id, open, at), ...dates.filter(({ isPrivate }) => isPrivate).map(alone)];
+}
+
 /** `bookings` must be in order of time. */
 export function writeCalendar(
   { name, writtenAt, refreshMinutes }: About,
@@ -54,12 +66,7 @@ export function writeCalendar(
     const times = bookings.filter((b) => b.zone === zone).flatMap((b) => [b.start, b.end]);
     root.addSubcomponent(zoneRules(zone, times));
   }
-  for (const [id, dates] of bySeries(bookings)) {
-    const isSeries = dates.some(({ seriesId }) => seriesId !== undefined);
-    const events = isSeries
-      ? seriesOf(id, dates, writtenAt)
-      : dates.map((booking) => timedEventOf(booking, { uid: uidOf(id), at: writtenAt }));
-    events.forEach((event) => root.addSubcomponent(event));
-  }
+  for (const [id, dates] of bySeries(bookings))
+    for (const event of eventsOf(id, dates, writtenAt)) root.addSubcomponent(event);
   return `${root.toString()}\r\n`;
 }

@@ -5,7 +5,7 @@
  * RFC says. Such times are written in UTC. The library escapes and folds the text.
  */
 import ICAL from 'ical.js';
-import { TIME_MAX } from '../shapes.js';
+import { TIME_MAX, type Series } from '../shapes.js';
 import { fillsDay, instantsOf, isZone, wallAt, type Wall } from '../zone.js';
 
 export interface Exported {
@@ -14,6 +14,7 @@ export interface Exported {
   readonly end: number;
   readonly title: string;
   readonly notes: string;
+  readonly isPrivate?: boolean;
   /** The name of the room. */
   readonly location: string;
   /** The name of the person who made the booking. */
@@ -24,6 +25,9 @@ export interface Exported {
   /** The time zone in which the booking was made. */
   readonly zone?: string;
   readonly seriesId?: string;
+  readonly series?: Series | undefined;
+  /** The start that the rule of the series gives to this date. Default: `start`. */
+  readonly due?: number;
   /** Set in a feed, where it rises with each change of the booking. */
   readonly sequence?: number;
   /** If set, the other calendar reminds its user this many minutes before the start. */
@@ -91,6 +95,7 @@ export function eventOf(booking: Exported, { uid, at }: Written): ICAL.Component
   event.addPropertyWithValue('dtstamp', instant(at));
   if (booking.sequence !== undefined) event.addPropertyWithValue('sequence', booking.sequence);
   event.addPropertyWithValue('summary', clean(booking.title));
+  if (booking.isPrivate) event.addPropertyWithValue('class', 'PRIVATE');
   event.addPropertyWithValue('location', clean(booking.location));
   if (booking.notes !== '') event.addPropertyWithValue('description', clean(booking.notes));
   event.addPropertyWithValue('contact', clean(booking.by));

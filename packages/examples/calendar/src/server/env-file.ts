@@ -3,6 +3,7 @@
  * open an empty calendar, and a list with quotes around each entry would lose all but the first.
  */
 import { parseEnv } from 'node:util';
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 import { SETTING_NAMES, type Environment } from './settings.js';
 
 /** A name, a value that is either quoted as a whole or has no `#`, and perhaps a comment. */
@@ -13,18 +14,13 @@ const ASSIGNMENT =
 const isKnown = (name: string): boolean =>
   name.startsWith('OXBOW_') || SETTING_NAMES.some((known) => known === name);
 
-/** Windows PowerShell saves a file as UTF-16, and some editors add a byte order mark. */
-function textOf(bytes: Uint8Array): string {
-  if (bytes[0] === 0xff) return new TextDecoder('utf-16le').decode(bytes);
-  if (bytes[0] === 0xfe) return new TextDecoder('utf-16be').decode(bytes);
-  return new TextDecoder().decode(bytes);
-}
-
 /** Throws an error that lists the faulty lines, only by number because they may have a secret. */
 export function readEnvFile(bytes: Uint8Array): Environment {
   const assignments = new Map<string, string>();
   const problems: string[] = [];
-  for (const [index, untrimmed] of textOf(bytes).split(/\r\n?|\n/).entries()) {
+  // Windows PowerShell saves a file as UTF-16, and some editors add a byte order mark.
+  const text = legacyHookDecode(bytes);
+  for (const [index, untrimmed] of text.split(/\r\n?|\n/).entries()) {
     const line = untrimmed.trim();
     if (line === '' || line.startsWith('#')) continue;
     const name = ASSIGNMENT.exec(line)?.groups?.['name'];

@@ -12,6 +12,7 @@ import { agendaIdOf } from '../agenda-id.js';
 import { bookingPages } from '../booking-pages.js';
 import { calendarOf } from '../calendar-of.js';
 import { TEAM } from '../rights.js';
+import { bookingsOfSeries } from '../series.js';
 import type { Booking } from '../shapes.js';
 import type { tables } from '../tables.js';
 import type { Backend } from './members.js';
@@ -69,6 +70,17 @@ const cancelledBookings: Batch = (tx, limit) => {
   return old.length > 0;
 };
 
+/** A series stays while it has a booking, which may have been moved beyond its end. */
+const series: Batch = (tx, limit) => {
+  const dates = firstOf(tx.cancelledDate.scan(), ({ end, inFile }) =>
+    Math.max(end, inFile?.end ?? 0) < limit);
+  const ended = firstOf(tx.series.scan(), ({ id, last }) =>
+    last < limit && bookingsOfSeries(tx, id).length === 0);
+  for (const { id } of dates) tx.cancelledDate.delete(id);
+  for (const { id } of ended) tx.series.delete(id);
+  return dates.length + ended.length > 0;
+};
+
 /** An agenda stays while a notice still offers to book its meeting again. */
 const formerAgendas: Batch = (tx, limit) => {
   const cancelledBefore = tx.formerAgenda.index('byAge').before([limit]);
@@ -118,7 +130,8 @@ export async function deleteOldBookings(
     }
   }
 
-  for (const batch of [bookings, cancelledBookings, formerAgendas]) await repeat(TEAM, batch);
+  for (const batch of [bookings, cancelledBookings, series, formerAgendas])
+    await repeat(TEAM, batch);
   // Private words stay while the team's calendar has their booking, or may get it back.
   const isGone = (id: string): boolean =>
     !team.query((tx) => tx.booking.has(id) || tx.cancelled.has(id) || tx.formerRevision.has(id));

@@ -3,9 +3,9 @@
  * PKCE. The provider is looked up at each sign-in and never needed in between, so the calendar
  * starts and keeps syncing while the provider is down.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import * as oidc from 'openid-client';
-import { z } from 'zod';
+import * as z from 'zod';
 import { CALLBACK_PATH, type Refusal } from '../addresses.js';
 import { isGoogle } from './issuers.js';
 import { normalAddress, type Settings } from './settings.js';
@@ -148,4 +148,4 @@ function whyUnverified({ email, email_verified: isVerified, xms_edov: isOwned }:
  * user. They are hashed because a subject may have characters that the name of a space can't.
  */
 const userOf = ({ iss, sub }: oidc.IDToken): string =>
-  createHash('sha256').update(JSON.stringify([iss, sub])).digest('hex').slice(0, 32);
+  hash('sha256', JSON.stringify([iss, sub])).slice(0, 32);

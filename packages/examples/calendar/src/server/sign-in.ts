@@ -3,7 +3,7 @@
  * signed cookie, so the server stores nothing about it. It only says who somebody is, and the rows
  * of the team decide what they may do (rights.ts).
  */
-import { createHash, randomUUID } from 'node:crypto';
+import { hash, randomUUID } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import type { Authorized } from '@oxbow/server';
 import { errors, jwtVerify, SignJWT, type JWTPayload } from 'jose';
@@ -44,7 +44,7 @@ interface Signed {
  * had the value of USER_COOKIE, they could put that back.
  */
 const hashOf = (userCookie = ''): string =>
-  createHash('sha256').update(userCookie).digest('base64url');
+  hash('sha256', userCookie, 'base64url');
 
 export interface Answer {
   readonly status: number;

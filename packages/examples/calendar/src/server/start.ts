@@ -2,7 +2,7 @@
  * Starts everything of the production server except its page: sync, sign-in and feeds.
  * production.mjs mounts the result in the web server that serves the page.
  */
-import { createHash, randomUUID, timingSafeEqual } from 'node:crypto';
+import { hash, randomUUID, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { memory, openReplica, server } from '@oxbow/sdk/node';
 import { createServer, type Authorize, type Logger, type OxbowServer } from '@oxbow/server';
@@ -33,7 +33,7 @@ export interface Surroundings {
 
 const NOT_FOUND: Answer = { status: 404, body: 'Not found.' };
 
-const digest = (text: string): Buffer => createHash('sha256').update(text).digest();
+const digest = (text: string): Buffer => hash('sha256', text, 'buffer');
 
 /** The libraries keep the useful part of a message in its cause, or in the provider's own words. */
 function causeOf(error: unknown): string {

@@ -153,6 +153,12 @@ const REASONS: Readonly<Record<string, string>> = {
   'booking-gone': 'Someone has cancelled this booking in the meantime.',
   'booking-exists': 'This booking is already in the calendar.',
   'cancelled-unread': 'This booking was cancelled, and its owner hasn’t seen the notification yet.',
+  'series-extended': 'Another device has already added dates to this series.',
+  'series-moved': 'This series was moved in the meantime. Extend it again if you still want more dates.',
+  'series-cancelled': 'This series was cancelled in the meantime.',
+  'series-shortened':
+    'The last date of this series is no longer booked. Extend it again if you still want more dates.',
+  'row-not-inserted': 'This device had made the booking itself, and that was refused.',
   'slot-refused': 'None of your choices was free.',
   'too-many-people': `At most ${PEOPLE_MAX} people can take part.`,
   'not-invited': 'Only the organiser and guests can edit this agenda.',
@@ -470,6 +476,8 @@ function writtenText({ name, outcome }: ConflictFacts, { title, notes, seen }: A
 export function missedNotice({ booking, code, blocker }: MissedDate, names: Names): Notice {
   const refused = (why: { readonly code: string; readonly detail?: BlockedBy }): Notice =>
     noticeOf({ name: 'book', args: booking, outcome: { kind: 'rejected', ...why } }, names);
+  // If the series has changed, a booking in the way isn't the reason, and may be one of its dates.
+  if (code.startsWith('series-')) return refused({ code });
   if (blocker !== undefined) return refused({ code: 'room-taken', detail: blocker });
   if (code !== 'room-taken') return refused({ code });
   const text = `${placeText(booking, names)} was taken, but is free now.`;
@@ -545,7 +553,9 @@ export function newsNotice(news: News | HandOverNews, names: Names): Notice {
     const headline = news.taker === news.by
       ? `${who} has taken over ${quoted(title)}`
       : `${who} has handed ${quoted(title)} over to ${taker}`;
-    const text = `It is in ${where(slot)}. You are ${isTaker ? 'now' : 'no longer'} its organiser.`;
+    const role = isTaker || news.giver === names.me
+      ? `You are ${isTaker ? 'now' : 'no longer'}` : `${taker} is now`;
+    const text = `It is in ${where(slot)}. ${role} its organiser.`;
     return { ...common, kind: 'invited', headline, text };
   }
   const { kind, from = slot } = news;

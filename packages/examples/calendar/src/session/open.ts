@@ -4,12 +4,12 @@
  */
 import { indexedDb, openReplica, server, tabs } from '@oxbow/sdk';
 import type { Receipt, Replica, Transport } from '@oxbow/sdk';
-import { peers } from '@oxbow/sdk/peers';
 import { calendar } from '../app.js';
 import { calendarOf } from '../calendar-of.js';
 import { namerOf } from '../namesakes.js';
 import { newId, newSecret } from '../new-id.js';
 import { mayChange } from '../rights.js';
+import { seriesOf } from '../series.js';
 import { rememberOffline, worksOffline } from '../stores/remembered.js';
 import type { Booking, Person } from '../shapes.js';
 import { personOf } from '../starter.js';
@@ -22,8 +22,8 @@ import { plainReason } from './notices.js';
 import { pointingStore } from './pointing.js';
 import { editWords, resendLostWords, setSeriesWordsAside, setWordsAside } from './private-words.js';
 import {
-  allPeople, allRooms, asBooking, bookingsWithin, meetingsWithin, missedOf, seriesIn, withPeople,
-  withSeen, type Calendar, type Team,
+  allPeople, allRooms, asBooking, bookingsWithin, changeableWith, meetingsWithin, missedOf,
+  seriesIn, withPeople, withSeen, type Calendar, type Team,
 } from './reading.js';
 import { newIn } from './relocation.js';
 import { outlookOfAll, type Decider, type Outlook, type Session, type Turning } from './session.js';
@@ -53,6 +53,8 @@ export const storeOf = (me: string): string => `calendar-${me}`;
 export async function openSession(options: OpenSession): Promise<Session> {
   const { me, store = storeOf(me), serverUrls, token, around } = options;
   const transport = server(serverUrls, { token: token ?? `dev:${me}` });
+  // The page that asks for the user's name doesn't need this large part of the SDK.
+  const { peers } = await import('@oxbow/sdk/peers');
   const replica = await openReplica({
     app: calendar,
     // Each user has a store of their own. Otherwise two people who share a browser would write
@@ -245,9 +247,18 @@ function sessionOf(opened: Opened): Omit<Session, 'close'> {
       attempt(opened, () => mutate.beginMove({ moveId, ids: [...ids] }));
       return moveId;
     },
+    moveSeries: (from, end, ids) => {
+      const { id, lastId, count } = from;
+      const moveId = newId();
+      const series = end === undefined
+        ? { from, to: { ...from, moveId }, keepsEnd: true as const }
+        : { from, to: { id, lastId, count, ...end, moveId, movedBy: me } };
+      attempt(opened, () => mutate.moveSeriesEnd({ ids: [...ids], series }));
+    },
     edit: (change) => attemptOn(change.id, () =>
       editWords(opened, change, (inTeam) => mutate.edit(asSeen(inTeam)))),
     cancel: (id) => attemptOn(id, () => mutate.cancel(asSeen({ id }))),
+    withdraw: (id) => attemptOn(id, () => mutate.cancel({ ...asSeen({ id }), isWithdrawn: true })),
     handOver: (id, to, stays) => attemptOn(id, () => {
       const from = team.query((tx) => tx.booking.get(id)?.by) ?? me;
       return mutate.handOver(withPeople(team, { id, from, to, stays }));
@@ -255,6 +266,8 @@ function sessionOf(opened: Opened): Omit<Session, 'close'> {
     invite: (id, people) => attempt(opened, () => mutate.invite(ofGuests(id, people, false))),
     uninvite: (id, people) => attempt(opened, () => mutate.uninvite(ofGuests(id, people, true))),
     series: (id, now) => team.query((tx) => seriesIn(tx, id, now)),
+    changeableWith: (id, now) => team.query((tx) => changeableWith(tx, id, now)),
+    seriesRow: (seriesId) => team.query((tx) => seriesOf(tx, seriesId)),
     cancelSeries: (ids) => cancelAll(opened, ids),
     addRoom: (room) => attempt(opened, () => mutate.addRoom(room)),
     editRoom: (change) => attempt(opened, () =>

@@ -2,8 +2,10 @@
 import type { Conflict, ReadTx, Space } from '@oxbow/sdk';
 import { textOf } from '@oxbow/sdk/text';
 import { agendaIdOf } from '../agenda-id.js';
+import type { There } from '../ics/matching.js';
 import { distinctPeople, namerOf } from '../namesakes.js';
 import { marksOf } from '../seen.js';
+import { bookingsOfSeries, seriesOf } from '../series.js';
 import type { calendar } from '../app.js';
 import { LENGTH_MAX_MS, SERIES_MAX } from '../shapes.js';
 import type {
@@ -58,16 +60,30 @@ export const asBooking = (
 ): Booking => ({ ...meeting, room: '', notes: '', createdAt: 0, people: [...people] });
 
 /**
- * The bookings of the same series, in order: from the given one on, or from `now` on if that is
- * earlier. Empty if the booking belongs to no series.
+ * The bookings of the same series, whoever organises them, in order: from the given one on, or from
+ * `now` on if that is earlier. Empty if the booking belongs to no series.
  */
 export function seriesIn(tx: Tx, id: string, now: number): readonly Booking[] {
-  const { seriesId, start, by } = tx.booking.get(id) ?? {};
-  if (seriesId === undefined || start === undefined || by === undefined) return [];
-  return tx.booking.index('byPerson').get(by).from([by, Math.min(start, now)]).all()
-    .filter((each) => each.seriesId === seriesId)
-    .slice(0, SERIES_MAX);
+  const { seriesId, start } = tx.booking.get(id) ?? {};
+  if (seriesId === undefined || start === undefined) return [];
+  const dates = tx.booking.index('bySeries').get(seriesId);
+  return dates.from([seriesId, Math.min(start, now)]).limit(SERIES_MAX).all();
 }
+
+/** Those of `seriesIn` that have the same organiser, and so can be changed together. */
+export function changeableWith(tx: Tx, id: string, now: number): readonly Booking[] {
+  const organiser = tx.booking.get(id)?.by;
+  return seriesIn(tx, id, now).filter(({ by }) => by === organiser);
+}
+
+/** What an import compares its file with. */
+export const thereIn = (team: Team): There => ({
+  find: (id) => team.query((tx) => tx.booking.get(id) ?? tx.cancelledDate.get(id)),
+  between: (from, to) => team.query((tx) => bookingsWithin(tx, from, to)),
+  series: (id) => team.query((tx) => seriesOf(tx, id)),
+  datesOf: (id) => team.query((tx) =>
+    [...bookingsOfSeries(tx, id), ...tx.cancelledDate.index('bySeries').get(id).all()]),
+});
 
 /** The plain text of a booking's agenda, with a line for each paragraph. */
 export const agendaOf = (tx: Tx, bookingId: string): string =>

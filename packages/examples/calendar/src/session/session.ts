@@ -2,6 +2,7 @@
 import type { Replica } from '@oxbow/sdk';
 import type {
   BookInput, Booking, BookSeriesInput, EditInput, EditRoomInput, Person, Relocation, Role, Room,
+  Series, SeriesEnd,
 } from '../shapes.js';
 import type { Nearby } from './nearby.js';
 import type { PointingStore } from './pointing.js';
@@ -114,18 +115,26 @@ export interface Session {
    * follow. Then these bookings do not block each other.
    */
   beginMove(ids: readonly string[]): string;
+  /** Records that the dates `ids` of a series are about to move. Without `end`, its end stays. */
+  moveSeries(series: Series, end: SeriesEnd | undefined, ids: readonly string[]): void;
   edit(change: EditInput): Outlook;
   cancel(id: string): Outlook;
+  /** Cancels a booking because its file no longer has it. A later file can bring it back. */
+  withdraw(id: string): Outlook;
   /** Makes a colleague the organiser. With `stays`, the old organiser becomes a guest. */
   handOver(id: string, to: string, stays: boolean): Outlook;
   /** Invites people to a booking that exists. */
   invite(id: string, people: readonly string[]): Outlook;
   uninvite(id: string, people: readonly string[]): Outlook;
   /**
-   * The bookings of the same series, in order: from the given one on, or from `now` on if that is
-   * earlier. Empty if the booking belongs to no series.
+   * The bookings of the same series, whoever organises them, in order: from the given one on, or
+   * from `now` on if that is earlier. Empty if the booking belongs to no series.
    */
   series(id: string, now: number): readonly Booking[];
+  /** Those of `series` that have the same organiser, and so can be changed together. */
+  changeableWith(id: string, now: number): readonly Booking[];
+  /** The rule and the end of a series. */
+  seriesRow(seriesId: string | undefined): Series | undefined;
   cancelSeries(ids: readonly string[]): Outlook;
   addRoom(room: Room): Outlook;
   editRoom(change: EditRoomInput): Outlook;

@@ -28,7 +28,10 @@ export async function settle(...people: readonly Session[]): Promise<void> {
   for (const { team } of people) await team.read(() => undefined, { timeoutMs: 60_000 });
 }
 
-/** Starts a server for the tests of a file. Each call of the result opens a new calendar. */
+/**
+ * Starts a server for the tests of a file. Each call of the result opens a new calendar, in
+ * which `open` adds another person or another device.
+ */
 export function useTeams() {
   let [url, teams] = ['', 0];
   let stop = (): Promise<void> => Promise.resolve();
@@ -40,7 +43,7 @@ export function useTeams() {
     stop = () => node.close().then(() => rmSync(data, { recursive: true }));
   });
   afterAll(() => stop());
-  return async (): Promise<{ ann: Session; ben: Session }> => {
+  return async () => {
     const space = `team-${++teams}`;
     const open = async (name: string): Promise<Session> => {
       // A personal calendar belongs to its user in all teams.
@@ -54,6 +57,6 @@ export function useTeams() {
     const [ann, ben] = [await open('Ann'), await open('Ben')];
     for (const room of STARTER_ROOMS) ann.addRoom(room);
     await settle(ann, ben);
-    return { ann, ben };
+    return { ann, ben, open };
   };
 }

@@ -2,7 +2,7 @@
  * The agenda of a booking, beside the board. It is no dialog, so the state of the connection stays
  * in sight while the user types. The editor is large, and is loaded when the first agenda opens.
  */
-import { useEffect, useState, type ComponentType } from 'react';
+import { useEffect, useState } from 'react';
 import type { AgendaEditorProps } from '../agenda/AgendaEditor.js';
 import type { Session } from '../session/session.js';
 import { takesPart } from '../shapes.js';
@@ -13,6 +13,7 @@ import { Icon } from './basics/icons.js';
 import { listed } from './basics/names.js';
 import { NoticeItem, type NoticeActions } from './notices/Notices.js';
 import { useClock } from './basics/useClock.js';
+import { useLoaded } from './basics/useLoaded.js';
 import { isTouched } from './basics/useModal.js';
 
 export interface AgendaPanelProps {
@@ -24,12 +25,10 @@ export interface AgendaPanelProps {
   onClose(): void;
 }
 
-/** With `lazy` of React, a failed load would replace the whole calendar by the page for bugs. */
+const loadEditor = () => import('../agenda/AgendaEditor.js');
+
 function Editor(props: AgendaEditorProps) {
-  const [loaded, setLoaded] = useState<{ default: ComponentType<AgendaEditorProps> } | 'failed'>();
-  useEffect(() => {
-    import('../agenda/AgendaEditor.js').then(setLoaded, () => setLoaded('failed'));
-  }, []);
+  const loaded = useLoaded(loadEditor);
   if (loaded === undefined) return <p className="hint" role="status">Loading the editor…</p>;
   if (loaded !== 'failed') return <loaded.default {...props} />;
   return (

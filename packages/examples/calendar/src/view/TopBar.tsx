@@ -66,8 +66,8 @@ function Navigation({ title, date, view, onStep, onDate, onToday, onView }: TopB
             onClick={() => onView(each)}
             data-testid={`view-${each}`}
           >
-            {initial}
-            <span className="rest">{rest}</span>
+            {/* As two items of the button's layout, these would count as two words. */}
+            <span>{initial}<span className="rest">{rest}</span></span>
           </button>
         ))}
       </div>

@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { memory, openReplica, type Replica } from '@oxbow/sdk';
 import { server } from '@oxbow/sdk/node';
-import { z } from 'zod';
+import * as z from 'zod';
 import { calendar } from '../../app.js';
 import { ledBy, type ClusterView, type NodeView, type Place } from '../snapshot.js';
 

@@ -54,8 +54,7 @@ function book({ session, zone, visit }: DeviceScreenProps, wanted: Wanted): Book
   return { id, title, outcome: receipt.until('decided') };
 }
 
-function tidy({ team, me, dismissAll }: Session): void {
-  dismissAll();
+function tidy({ team, me }: Session): void {
   const own = team.query((tx) => tx.booking.index('byPerson').get(me).all());
   for (const { id } of own.filter(isOfAct)) team.mutate.cancel(withPeople(team, { id }));
 }
@@ -120,6 +119,7 @@ function Screen(props: DeviceScreenProps & { readonly clock: Clock }) {
       setAgenda({});
       tidy(session);
     },
+    dismissNotices: session.dismissAll,
   };
   useEffect(() => {
     frameElement?.dispatchEvent(new CustomEvent(DEVICE_EVENT, { detail: device }));

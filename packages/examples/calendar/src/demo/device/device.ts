@@ -76,6 +76,7 @@ export interface Device {
   preparePeers(): Promise<string | undefined>;
   /** Books as the form does, with any free room as the alternative. */
   book(wanted: Wanted): Booked;
-  /** Cancels what this user has booked in earlier acts, and dismisses the notices. */
+  /** Cancels what this user has booked in earlier acts. */
   tidy(): void;
+  dismissNotices(): void;
 }

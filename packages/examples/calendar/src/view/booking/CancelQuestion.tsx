@@ -13,16 +13,19 @@ export interface CancelQuestionProps {
  * no harm.
  */
 export function CancelQuestion({ cancelling, now, onKeep }: CancelQuestionProps) {
-  const { owner, following, cancel, cancelFollowing } = cancelling;
+  const { owner, following, remaining, cancel, cancelFollowing } = cancelling;
   const clock = useClock();
-  const [last, isSeries] = [following.at(-1), following.length > 1];
-  const others = following.length - 1;
+  const last = remaining.at(-1);
+  const isSeries = following.length > 1;
+  const others = remaining.length - 1;
   const one = owner === undefined ? 'Cancel only this one' : `Cancel ${owner}’s booking`;
   return (
     <footer className="dialog-foot" role="group" aria-labelledby="cancel-question">
       <p id="cancel-question" className="problem">
         {isSeries && last !== undefined
           && `This booking repeats (${others} more until ${clock.dayText(last.start, now)}). `}
+        {isSeries && remaining.length > following.length
+          && 'The dates that have another organiser will stay. '}
         {owner !== undefined
           && `${owner} made this booking and will be notified if you cancel it.`}
       </p>

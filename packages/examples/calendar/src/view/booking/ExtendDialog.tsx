@@ -4,32 +4,34 @@ import { quoted } from '../../quote.js';
 import type { Repeat } from '../../repeat.js';
 import { listed } from '../../session/notices.js';
 import type { Act, Session } from '../../session/session.js';
-import type { Booking } from '../../shapes.js';
+import type { Booking, Series } from '../../shapes.js';
 import { Clock, plural } from '../../time/clock.js';
 import { Dialog } from '../basics/Dialog.js';
 import { ClockContext, useClock } from '../basics/useClock.js';
 import { useRooms } from '../status/hooks.js';
-import { endOfSeries, extensionOf, guestsOfSeries, leaversOf } from './extending.js';
+import { extensionOf, guestsOfSeries, lastBookingOf, lastSlotOf, leaversOf } from './extending.js';
 import { participants, zoneOf } from './form.js';
 import { RepeatFields, TEN_TIMES } from './RepeatFields.js';
 
 export interface ExtendDialogProps {
   readonly session: Session;
   readonly booking: Booking;
+  readonly series: Series;
   readonly now: number;
   readonly act: Act;
   onClose(): void;
 }
 
-export function ExtendDialog({ session, booking, now, act, onClose }: ExtendDialogProps) {
+export function ExtendDialog({ session, booking, series, now, act, onClose }: ExtendDialogProps) {
   const shown = useClock();
   // "The first Monday at nine" is meant in the zone in which the series was booked.
   const zone = zoneOf(booking, shown);
   const clock = useMemo(() => (zone === shown.zone ? shown : new Clock(zone)), [zone, shown]);
   const [repeat, setRepeat] = useState<Repeat | undefined>(
-    booking.repeats && { ...TEN_TIMES, every: booking.repeats });
+    series.every && { ...TEN_TIMES, every: series.every });
   const [problem, setProblem] = useState('');
-  const after = endOfSeries(session, booking);
+  const isLastBooked =
+    clock.dateInput(lastBookingOf(session, booking).start) === clock.dateInput(series.last);
   const [returning, setReturning] = useState<readonly string[]>([]);
   const toggle = (guest: string): void => setReturning(
     returning.includes(guest) ? returning.filter((one) => one !== guest) : [...returning, guest]);
@@ -47,7 +49,9 @@ export function ExtendDialog({ session, booking, now, act, onClose }: ExtendDial
   return (
     <Dialog title={`Extend ${quoted(booking.title)}`} testId="extend-dialog" onClose={onClose} onSubmit={submit}>
       <p>
-        The series ends on {clock.dayText(after, now)}. The new dates will be in {room},{' '}
+        The series ends on {clock.dayText(series.last, now)}
+        {!isLastBooked && ', not counting moves and cancellations'}. The new dates will be in{' '}
+        {room},{' '}
         {clock.rangeText(booking)}{clock !== shown && ` (${zone})`}
         {guests.length > 0 && `, with ${listed(guests.map(session.nameOf))}`}.
       </p>
@@ -64,8 +68,8 @@ export function ExtendDialog({ session, booking, now, act, onClose }: ExtendDial
       ))}
       <ClockContext value={clock}>
         <RepeatFields
-          value={repeat && { ...repeat, after }}
-          slot={booking}
+          value={repeat && { ...repeat, isExtension: true }}
+          slot={lastSlotOf(series, booking, zone)}
           known={{ now, people, bookingsBetween: session.obstaclesBetween }}
           none="Choose how it repeats"
           onChange={setRepeat}

@@ -22,7 +22,7 @@ export function HandOverDialog({ session, booking, act, onClose }: HandOverDialo
   const [withLater, setWithLater] = useState(true);
   const [stays, setStays] = useState(false);
   const [problem, setProblem] = useState('');
-  const following = session.series(booking.id, booking.start);
+  const following = session.changeableWith(booking.id, booking.start);
   const dates = withLater && following.length > 1 ? following : [booking];
   const canStay = booking.people !== undefined && colleagues.some(({ id }) => id === booking.by);
   const candidates = colleagues.filter(({ id }) => id !== booking.by);
@@ -81,8 +81,9 @@ export function HandOverDialog({ session, booking, act, onClose }: HandOverDialo
         </label>
       )}
       <p className="hint">
-        The new organiser is notified, and can then change or cancel the booking.
-        {dates.some(({ isPrivate }) => isPrivate) && ' They won’t see its private title and notes.'}
+        The new organiser can then change or cancel the booking. They
+        {booking.people && ' and the guests'} are notified.
+        {dates.some(({ isPrivate }) => isPrivate) && ' The new organiser won’t see its private title and notes.'}
       </p>
       <footer className="dialog-foot">
         <p role="alert" className="problem">{problem}</p>

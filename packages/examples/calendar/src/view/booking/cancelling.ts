@@ -7,8 +7,10 @@ import { plural } from '../../time/clock.js';
 export interface Cancelling {
   /** The name of the person who made the booking. Undefined if it is the user's own. */
   readonly owner: string | undefined;
-  /** This booking and the later ones of its series. */
+  /** This booking and the later ones of its series that have the same organiser. */
   readonly following: readonly Booking[];
+  /** This booking and all later ones of its series, including those that were handed over. */
+  readonly remaining: readonly Booking[];
   /** True for a series and for somebody else's booking. */
   readonly mustAsk: boolean;
   cancel(): void;
@@ -19,7 +21,7 @@ export function cancellingOf(session: Session, booking: Booking, act: Act): Canc
   const { id, by, title, start } = booking;
   const owner = by === session.me
     ? undefined : session.people().find((person) => person.id === by)?.name ?? by;
-  const following = session.series(id, start);
+  const following = session.changeableWith(id, start);
   const words = `${quoted(title)} cancelled`;
   // The user can cancel the booking of somebody else, but not undo that, because nobody can book in
   // the name of somebody else.
@@ -27,6 +29,7 @@ export function cancellingOf(session: Session, booking: Booking, act: Act): Canc
   return {
     owner,
     following,
+    remaining: session.series(id, start),
     mustAsk: owner !== undefined || following.length > 1,
     cancel: () => act(words, () => session.cancel(id), stuck),
     cancelFollowing: () => act(

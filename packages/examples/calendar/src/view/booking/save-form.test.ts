@@ -21,7 +21,7 @@ function asked(
   };
   const calendar = {
     me: 'ann', beginMove: (ids: readonly string[]) => ids.join(''), book: ask('book'), bookSeries: ask('bookSeries'), move: ask('move'), edit: ask('edit'), retry: ask('retry'),
-    invite: ask('invite'), uninvite: ask('uninvite'),
+    invite: ask('invite'), uninvite: ask('uninvite'), series: () => together, seriesRow: () => undefined, moveSeries: ask('moveSeries'),
     accept: (id: string) => void asks.push(['accept', id]),
   };
   const form = { ...formOf(opened, by), ...typed };

@@ -2,14 +2,14 @@
  * Saves the booking form: as a new booking, as a change of an existing one, or as another try after
  * a notice.
  */
-import { shifted } from '../../repeat.js';
 import { outlookOfAll, type Outlook, type Session } from '../../session/session.js';
-import type { Booking, BookInput, BookSeriesInput, Slot } from '../../shapes.js';
+import type { Booking, BookInput, BookSeriesInput, Series, Slot } from '../../shapes.js';
 import { Clock } from '../../time/clock.js';
 import { spanAt } from '../../zone.js';
 import {
   blockerOf, formOf, participants, zoneOf, type Asked, type Submission,
 } from './form.js';
+import { movedTogether, type MovedTogether } from './moving-together.js';
 import {
   changedGuests, changedIn, isSameTimes, type Changed, type ChangedGuests, type OpenForm,
 } from './open-form.js';
@@ -19,7 +19,7 @@ const DAY_MS = 86_400_000;
 type Calendar = Pick<
   Session,
   | 'me' | 'book' | 'bookSeries' | 'beginMove' | 'move' | 'edit' | 'invite' | 'uninvite' | 'retry'
-  | 'accept'
+  | 'accept' | 'series' | 'seriesRow' | 'moveSeries'
 >;
 
 export interface Saving {
@@ -34,6 +34,9 @@ export interface Saving {
   readonly together: readonly Booking[];
   readonly clock: Clock;
 }
+
+/** What decides where the dates go that change together. `series` is their series. */
+type Moving = Omit<Saving, 'newId'> & { readonly series?: Series | undefined };
 
 /** Returns the expected result, or undefined if the user has changed nothing. */
 export function saveForm(calendar: Calendar, saving: Saving): Outlook | undefined {
@@ -57,18 +60,39 @@ export function saveForm(calendar: Calendar, saving: Saving): Outlook | undefine
     return bookDates(calendar, newSeries(calendar, saving), submission.invited);
   if (bookingId === undefined) return calendar.book(newBooking(calendar, saving));
   if (saving.together.length === 0) return change(calendar, bookingId, made);
-  const { start, end } = open.draft.slot;
+  const { room, start, end } = open.draft.slot;
   const isTimeNew =
     changed.slot && (submission.slot.start !== start || submission.slot.end !== end);
   const ids = saving.together.map(({ id }) => id);
   const moveId = isTimeNew ? calendar.beginMove(ids) : undefined;
-  const outlooks = alike(saving).flatMap(({ id, ...place }) =>
-    change(calendar, id, { ...made, submission: { ...submission, ...place }, moveId }) ?? []);
+  const moving = { ...saving, series: calendar.seriesRow(saving.together[0]?.seriesId) };
+  if (isTimeNew || submission.slot.room !== room) moveSeries(calendar, moving, isTimeNew);
+  const outlooks = alike(moving).flatMap(({ id, due, ...place }) => {
+    const together = moveId === undefined ? undefined : { moveId, due };
+    const own = { ...made, submission: { ...submission, ...place }, together };
+    return change(calendar, id, own) ?? [];
+  });
   return outlookOfAll(outlooks);
+}
+
+function movedTo(to: Slot, { open: { draft }, together, series, clock }: Moving): MovedTogether {
+  const { bookingId, slot: was } = draft;
+  return movedTogether({ bookingId, dates: together, series, was, to, zone: zoneOf(draft, clock) });
+}
+
+/** The end of a series moves with its dates if the last booking is among them. */
+function moveSeries(calendar: Calendar, moving: Moving, isTimeNew: boolean): void {
+  const { together, series } = moving;
+  const last = together.at(-1);
+  if (last === undefined || series === undefined) return;
+  const isEndMoving = isTimeNew && calendar.series(last.id, last.start).at(-1)?.id === last.id;
+  const end = isEndMoving ? movedTo(meantSlot(moving), moving).endOf(series) : undefined;
+  calendar.moveSeries(series, end, together.map(({ id }) => id));
 }
 
 interface Place extends Pick<Submission, 'slot' | 'orElse'> {
   readonly id: string;
+  readonly due: number;
 }
 
 /**
@@ -76,16 +100,18 @@ interface Place extends Pick<Submission, 'slot' | 'orElse'> {
  * The new day of one date may be the old day of the next one. So the dates are sorted in such a way
  * that each moves before another date needs its old place.
  */
-function alike(saving: Omit<Saving, 'newId'>): readonly Place[] {
-  const { open: { draft }, submission: { orElse }, clock, together } = saving;
-  const [was, zone] = [draft.slot, zoneOf(draft, clock)];
-  const slot = meantSlot(saving);
-  const places = together.map((date) => {
-    const like = (to: Slot): Slot =>
-      date.id === draft.bookingId ? to : shifted(date, { was, to, zone });
-    return { id: date.id, slot: like(slot), orElse: orElse.map(like) };
-  });
-  return slot.start > was.start ? places.toReversed() : places;
+function alike(moving: Moving): readonly Place[] {
+  const { open: { draft }, submission: { orElse }, together } = moving;
+  const slot = meantSlot(moving);
+  const first = movedTo(slot, moving);
+  const others = orElse.map((wish) => movedTo(wish, moving));
+  const places = together.map((date) => ({
+    id: date.id,
+    due: first.dueOf(date),
+    slot: first.slotOf(date),
+    orElse: others.map((other) => other.slotOf(date)),
+  }));
+  return slot.start > draft.slot.start ? places.toReversed() : places;
 }
 
 /**
@@ -93,7 +119,7 @@ function alike(saving: Omit<Saving, 'newId'>): readonly Place[] {
  * made. The calendar may show another zone, whose clocks change between the old and the new day.
  * With that zone, all dates would move by an hour.
  */
-function meantSlot({ open: { draft, form }, submission, clock }: Omit<Saving, 'newId'>): Slot {
+function meantSlot({ open: { draft, form }, submission, clock }: Moving): Slot {
   const [was, zone] = [formOf(draft, clock).slot, zoneOf(draft, clock)];
   if (!isSameTimes(form.slot, was)) return submission.slot;
   const days = (Date.parse(form.slot.date) - Date.parse(was.date)) / DAY_MS;
@@ -106,15 +132,15 @@ function meantSlot({ open: { draft, form }, submission, clock }: Omit<Saving, 'n
  * that move together do not block each other.
  */
 export function blockerIn(
-  saving: Omit<Saving, 'newId'> & Pick<Asked, 'people'>,
+  saving: Moving & Pick<Asked, 'people'>,
   bookingsBetween: Session['bookingsBetween'],
 ): Booking | undefined {
   const { open: { draft }, submission, together, people } = saving;
   const asked = { ...submission, people };
   if (together.length === 0) return blockerOf(asked, draft.bookingId, bookingsBetween);
   const moving = new Set(together.map(({ id }) => id));
-  const blockers = alike(saving).map(({ id, ...place }) =>
-    blockerOf({ ...asked, ...place }, id, (from, to) =>
+  const blockers = alike(saving).map(({ id, slot, orElse }) =>
+    blockerOf({ ...asked, slot, orElse }, id, (from, to) =>
       bookingsBetween(from, to).filter((other) => other.id === id || !moving.has(other.id))));
   return blockers.includes(undefined) ? undefined : blockers[0];
 }
@@ -124,7 +150,8 @@ interface Change {
   readonly isPrivate: boolean;
   readonly changed: Changed;
   readonly guests: ChangedGuests;
-  readonly moveId?: string | undefined;
+  /** Set if the date moves to another time together with its series. */
+  readonly together?: { readonly moveId: string; readonly due: number } | undefined;
   /** Set if a refused move is tried again: the id of the notice about it. */
   readonly settles?: string;
 }
@@ -135,8 +162,8 @@ interface Change {
  * time, so they are added last.
  */
 function change(calendar: Calendar, id: string, made: Change): Outlook | undefined {
-  const { submission, changed, moveId, settles, guests: { joining, leaving } } = made;
-  const place = { id, ...placeOf(submission), moveId };
+  const { submission, changed, together, settles, guests: { joining, leaving } } = made;
+  const place = { id, ...placeOf(submission), ...together };
   const left = leaving.length === 0 ? undefined : calendar.uninvite(id, leaving);
   const again = settles === undefined ? undefined : calendar.retry(settles, place);
   const moved = changed.slot && settles === undefined ? calendar.move(place) : again;
@@ -193,7 +220,10 @@ function newSeries({ me }: Calendar, { open, submission, newId, clock }: Saving)
   const { title, notes, dates } = submission;
   const repeats = open.form.repeat && { repeats: open.form.repeat.every };
   const common = { by: me, zone: clock.zone, title, seriesId: newId, ...repeats };
-  const bookings = dates.map((slot, index) =>
-    ({ ...common, ...privacyOf(open), ...slot, id: index === 0 ? newId : `${newId}-${index + 1}` }));
+  const bookings = dates.map((slot, index) => {
+    const number = index + 1;
+    const id = number === 1 ? newId : `${newId}-${number}`;
+    return { ...common, ...privacyOf(open), ...slot, id, number };
+  });
   return { notes, bookings };
 }

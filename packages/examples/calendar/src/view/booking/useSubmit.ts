@@ -4,8 +4,10 @@
  * first asks which dates to change.
  */
 import { useState } from 'react';
-import type { Booking } from '../../shapes.js';
+import { datesText, plainReason } from '../../session/notices.js';
+import type { Booking, Series } from '../../shapes.js';
 import { withAnyRoom } from '../../slots.js';
+import type { Clock } from '../../time/clock.js';
 import { isRemoved, takenText, type Known } from './fields.js';
 import { submissionOf, type BookingForm, type Draft, type Submission } from './form.js';
 import { changedGuests, changedIn } from './open-form.js';
@@ -20,7 +22,9 @@ export interface SubmitProps {
    * ones. This one is among them.
    */
   readonly series: readonly Booking[];
+  readonly seriesRow: Series | undefined;
   readonly known: Known;
+  hasAgenda(bookingId: string): boolean;
   onChange(form: BookingForm): void;
   /**
    * `together` has the dates of the series that change together. It is empty if only this booking
@@ -35,9 +39,25 @@ function inAnyRoom(typed: Submission, { draft, known }: SubmitProps): Submission
   return { ...typed, orElse: withAnyRoom({ ...slot, self: draft.bookingId }, orElse, around) };
 }
 
+/** Says which of the bookings that are to become private can't, because they have an agenda. */
+function agendaProblem(
+  { draft, form, known, hasAgenda }: SubmitProps, together: readonly Booking[], clock: Clock,
+): string | undefined {
+  if (!form.isPrivate || draft.bookingId === undefined) return undefined;
+  const { title, notes, privacy } = changedIn({ draft, form }, clock);
+  // Other changes leave the public dates of a series public.
+  if (!title && !notes && !privacy) return undefined;
+  if (together.length === 0)
+    return hasAgenda(draft.bookingId) ? plainReason('has-agenda') : undefined;
+  const starts = together.filter(({ id }) => hasAgenda(id)).map(({ start }) => start);
+  if (starts.length === 0) return undefined;
+  const dates = datesText(starts, { clock, now: known.now });
+  return `The team can read the agenda of ${dates}. Delete that text to make these dates private.`;
+}
+
 /** `isPlacing` is true if the form asks for a room and a time. */
 export function useSubmit(props: SubmitProps, isPlacing: boolean) {
-  const { draft, form, known, series, onChange, onSubmit } = props;
+  const { draft, form, known, series, seriesRow, onChange, onSubmit } = props;
   const clock = useClock();
   const [problem, setProblem] = useState<string>();
   const [isAsking, ask] = useState(false);
@@ -64,10 +84,16 @@ export function useSubmit(props: SubmitProps, isPlacing: boolean) {
       ask(true);
       return;
     }
+    const readable = agendaProblem(props, together ?? [], clock);
+    if (readable !== undefined) {
+      setProblem(readable);
+      return;
+    }
     const { people } = known;
     const saving = { open: { draft, form }, submission, together: together ?? [], people, clock };
     const isBlockable = isPlacing || changedGuests({ draft, form }).joining.length > 0;
-    const blocker = isBlockable ? blockerIn(saving, known.bookingsBetween) : undefined;
+    const blocker = isBlockable
+      ? blockerIn({ ...saving, series: seriesRow }, known.bookingsBetween) : undefined;
     if (blocker === undefined) {
       onSubmit(submission, saving.together);
       return;

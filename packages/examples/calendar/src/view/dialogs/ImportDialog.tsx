@@ -4,15 +4,19 @@
  * room does not stop the others.
  */
 import { useEffect, useMemo, useRef, useState } from 'react';
-import type { There, Todo } from '../../ics/again.js';
+import type { Todo } from '../../ics/again.js';
 import { importingOf, roomQuestionsOf, type Importing } from '../../ics/importing.js';
 import { isLeftOut } from '../../ics/plan.js';
 import type { Problem } from '../../ics/lines.js';
 import type { ReadResult } from '../../ics/read.js';
+import { quoted } from '../../quote.js';
+import { thereIn } from '../../session/reading.js';
+import type { Session } from '../../session/session.js';
 import { PRIVATE_TITLE } from '../../shapes.js';
-import type { Booking, BookInput, EditInput, Relocation, Room } from '../../shapes.js';
+import type { Booking, Room } from '../../shapes.js';
 import { plural } from '../../time/clock.js';
 import { Dialog } from '../basics/Dialog.js';
+import { carryOut, stepsIn, type Done } from './carry-out.js';
 import { Differences } from './Differences.js';
 import { openImportFile, type ImportFile } from './import-file.js';
 import { useClock } from '../basics/useClock.js';
@@ -21,78 +25,20 @@ import { RoomQuestions } from './RoomQuestions.js';
 import { ZoneQuestions } from './ZoneQuestions.js';
 
 export interface ImportDialogProps {
+  readonly session: Session;
   readonly rooms: readonly Room[];
-  readonly me: string;
   readonly now: number;
-  readonly there: There;
-  nameOf(user: string): string;
-  /**
-   * Called when the import starts. The returned function ends it. The user can undo all changes in
-   * between as one step.
-   */
-  onStart(fileName: string): () => void;
   /** Why new bookings may be lost or are not sent, if there is such a problem. */
   readonly warning: string | undefined;
-  /**
-   * This function and the next three change one booking each. They return false if the change will
-   * probably be refused.
-   */
-  onBook(booking: BookInput): boolean;
-  onMove(move: Relocation): boolean;
-  onEdit(change: EditInput): boolean;
-  onCancel(id: string): boolean;
   /** Undoes the whole import. */
   onUndo(): void;
   onClose(): void;
 }
 
-interface Done {
-  readonly booked: number;
-  readonly moved: number;
-  readonly edited: number;
-  readonly cancelled: number;
-  readonly refused: number;
-  readonly known: number;
-  readonly differing: Todo['differing'];
-}
+/** What the import has done, and what it has left as it was. */
+type Report = Done & Pick<Todo, 'known' | 'differing'> & { readonly leftCancelled: number };
 
-const CHUNK = 40;
 const SHOWN_MAX = 200;
-
-interface Progress {
-  onProgress(done: number): void;
-  isStopped(): boolean;
-}
-
-const stepsIn = ({ fresh, moves, edits, gone }: Todo): number =>
-  fresh.length + moves.length + edits.length + gone.length;
-
-/**
- * Makes all changes of the import. It pauses after every few of them, so that the page keeps
- * responding while it imports thousands of events.
- */
-async function carryOut(
-  { fresh, moves, edits, gone, known, differing }: Todo,
-  props: ImportDialogProps,
-  { onProgress, isStopped }: Progress,
-): Promise<Done> {
-  const done = { booked: 0, moved: 0, edited: 0, cancelled: 0, refused: 0, known, differing };
-  // Edit before moving: a move also stores which title and notes the file has. If the import were
-  // stopped between the two, the next import would take the new text for an old one. Cancelling and
-  // moving come before booking, because they free rooms.
-  const steps = [
-    ...edits.map((edit) => () => (props.onEdit(edit) ? done.edited++ : done.refused++)),
-    ...gone.map((id) => () => (props.onCancel(id) ? done.cancelled++ : done.refused++)),
-    ...moves.map((move) => () => (props.onMove(move) ? done.moved++ : done.refused++)),
-    ...fresh.map((booking) => () => (props.onBook(booking) ? done.booked++ : done.refused++)),
-  ];
-  for (let at = 0; at < steps.length && !isStopped(); at += CHUNK) {
-    for (const step of steps.slice(at, at + CHUNK)) step();
-    onProgress(Math.min(at + CHUNK, steps.length));
-    await new Promise((resolve) => setTimeout(resolve));
-  }
-  return done;
-}
 
 interface ProblemListProps {
   readonly heading: string;
@@ -175,6 +121,8 @@ function Preview({ result, rooms, roomless, now }: PreviewProps) {
   const { events } = result;
   const leftOut = events.filter((event) => isLeftOut(event, rooms)).length;
   const hidden = events.filter(({ isPrivate }) => isPrivate).length;
+  const listed = events.map(({ uid, title, start, end }) =>
+    ({ id: `${uid} ${start}`, title: title || 'Untitled', start, end }));
   return (
     <>
       <p data-testid="import-count">{foundText(result)}</p>
@@ -196,37 +144,36 @@ function Preview({ result, rooms, roomless, now }: PreviewProps) {
           to import {roomless === 1 ? 'it' : 'them'}, too.
         </p>
       )}
-      {events.length > 0 && <EventList events={events} now={now} />}
+      {events.length > 0 && <BookingList bookings={listed} now={now} />}
     </>
   );
 }
 
-function EventList({ events, now }: Pick<ReadResult, 'events'> & { readonly now: number }) {
+interface BookingListProps {
+  readonly bookings: readonly Pick<Booking, 'id' | 'title' | 'start' | 'end'>[];
+  readonly now: number;
+}
+
+function BookingList({ bookings, now }: BookingListProps) {
   const clock = useClock();
   return (
     <ul className="preview">
-      {events.slice(0, 5).map((event) => (
-        <li key={`${event.uid} ${event.start}`}>
-          <strong className="one-line">{event.title || 'Untitled'}</strong>
-          <span>{clock.slotText(event, now)}</span>
+      {bookings.slice(0, 5).map((booking) => (
+        <li key={booking.id}>
+          <strong className="one-line">{booking.title}</strong>
+          <span>{clock.slotText(booking, now)}</span>
         </li>
       ))}
-      {events.length > 5 && <li className="hint">and {events.length - 5} more</li>}
+      {bookings.length > 5 && <li className="hint">and {bookings.length - 5} more</li>}
     </ul>
   );
-}
-
-interface GonePreviewProps {
-  readonly bookings: readonly Booking[];
-  readonly now: number;
 }
 
 /**
  * Lists the bookings that the import will cancel, because the file has cancelled them or no longer
  * contains them.
  */
-function GonePreview({ bookings, now }: GonePreviewProps) {
-  const clock = useClock();
+function GonePreview({ bookings, now }: BookingListProps) {
   if (bookings.length === 0) return null;
   const why = bookings.length === 1 ? 'It was cancelled or is' : 'They were cancelled or are';
   return (
@@ -234,15 +181,33 @@ function GonePreview({ bookings, now }: GonePreviewProps) {
       <p>
         {plural(bookings.length, 'booking')} will be removed. {why} no longer in the file.
       </p>
-      <ul className="preview">
-        {bookings.slice(0, 5).map((booking) => (
-          <li key={booking.id}>
-            <strong className="one-line">{booking.title}</strong>
-            <span>{clock.slotText(booking, now)}</span>
-          </li>
-        ))}
-        {bookings.length > 5 && <li className="hint">and {bookings.length - 5} more</li>}
-      </ul>
+      <BookingList {...{ bookings, now }} />
+    </div>
+  );
+}
+
+interface CancelledHereProps extends BookingListProps {
+  readonly isRestoring: boolean;
+  onChange(isRestoring: boolean): void;
+}
+
+/** Lists the events whose bookings were cancelled in this calendar, and offers to restore them. */
+function CancelledHere({ bookings, now, isRestoring, onChange }: CancelledHereProps) {
+  if (bookings.length === 0) return null;
+  const isOne = bookings.length === 1;
+  return (
+    <div data-testid="import-cancelled-here">
+      <p>{plural(bookings.length, 'event')} {isOne ? 'was' : 'were'} cancelled in this calendar.</p>
+      <BookingList {...{ bookings, now }} />
+      <label className="tick">
+        <input
+          type="checkbox"
+          checked={isRestoring}
+          onChange={(e) => onChange(e.target.checked)}
+          data-testid="import-restore"
+        />
+        Book {isOne ? 'it' : 'them'} again
+      </label>
     </div>
   );
 }
@@ -251,7 +216,7 @@ const hasDone = ({ booked, moved, edited, cancelled }: Done): boolean =>
   booked + moved + edited + cancelled > 0;
 
 interface DoneReportProps {
-  readonly done: Done;
+  readonly done: Report;
   readonly warning: string | undefined;
 }
 
@@ -279,10 +244,14 @@ function DoneReport({ done, warning }: DoneReportProps) {
           {plural(done.cancelled, 'booking')} removed: cancelled or no longer in the file.
         </p>
       )}
-      {done.refused > 0 && (
-        <p>
-          The room looks taken for {plural(done.refused, 'event')}. You will be notified if the {decider}
-          refuses any.
+      {done.leftCancelled > 0 && (
+        <p>{plural(done.leftCancelled, 'event')} {done.leftCancelled === 1 ? 'stays' : 'stay'} cancelled.</p>
+      )}
+      {done.refused.length > 0 && (
+        <p data-testid="import-refused">
+          {plural(done.refused.length, 'change')} will probably be refused.{' '}
+          {done.refused.length > 1 && 'For example: '}{done.refused[0]}{' '}
+          You will be notified if the {decider} refuses any.
         </p>
       )}
       {warning !== undefined && (
@@ -403,7 +372,8 @@ function Foot({ done, isStarted, isReady, label, onUndo, onClose }: FootProps) {
 }
 
 export function ImportDialog(props: ImportDialogProps) {
-  const { rooms, me, now, warning, there, nameOf, onClose } = props;
+  const { session, rooms, now, warning, onClose } = props;
+  const { me, nameOf } = session;
   const clock = useClock();
   // At first no room is chosen for events without a place. Such an event may be private, and in a
   // room everybody would see it.
@@ -413,9 +383,10 @@ export function ImportDialog(props: ImportDialogProps) {
   const [chosenRooms, setChosenRooms] = useState<ReadonlyMap<string, string>>(new Map());
   const chooseRoom = (location: string, id: string): void =>
     setChosenRooms(new Map(chosenRooms).set(location, id));
+  const [isRestoring, setRestoring] = useState(false);
   const [progress, setProgress] = useState<number>();
   const [steps, setSteps] = useState(0);
-  const [done, setDone] = useState<Done>();
+  const [done, setDone] = useState<Report>();
   const stopped = useRef(false);
   useEffect(() => {
     stopped.current = false;
@@ -423,15 +394,15 @@ export function ImportDialog(props: ImportDialogProps) {
   }, []);
   const planned = (): Importing | undefined =>
     file && importingOf(file.result, {
-      rooms, there, whole: file.whole, fallbackRoom: room || undefined, chosenRooms,
-      by: me, localZone: clock.zone,
+      rooms, there: thereIn(session.team), whole: file.whole, fallbackRoom: room || undefined,
+      chosenRooms, isRestoring, by: me, localZone: clock.zone,
     });
   const { count = 0, roomless = 0, todo } =
-    useMemo(planned, [file, room, chosenRooms, rooms, me, clock]) ?? {};
+    useMemo(planned, [file, room, chosenRooms, isRestoring, rooms, me, clock]) ?? {};
   const differing = (done ?? todo)?.differing ?? [];
   const hasDoubts =
     differing.length > 0 || questions.some(({ location }) => !chosenRooms.get(location));
-  const gone = todo?.gone ?? [];
+  const gone = (todo?.gone ?? []).flatMap((id) => session.booking(id)?.booking ?? []);
   const isReady = count + gone.length > 0 && progress === undefined;
   const start = (): void => {
     // Calculate the changes again, because others may have booked since the preview.
@@ -440,8 +411,12 @@ export function ImportDialog(props: ImportDialogProps) {
     setProgress(0);
     setSteps(stepsIn(todo));
     const isStopped = (): boolean => stopped.current;
-    const end = props.onStart(file.name);
-    void carryOut(todo, props, { onProgress: setProgress, isStopped }).finally(end).then(setDone);
+    const leftCancelled = isRestoring ? 0 : todo.cancelledHere.length;
+    const left = { known: todo.known, differing: todo.differing, leftCancelled };
+    // The user can undo all changes until `end` as one step.
+    const end = session.steps.begin({ words: `${quoted(file.name)} imported` });
+    void carryOut(session, todo, { onProgress: setProgress, isStopped }).finally(end)
+      .then((counts) => setDone({ ...counts, ...left }));
   };
   return (
     <Dialog
@@ -457,7 +432,12 @@ export function ImportDialog(props: ImportDialogProps) {
           <ZoneQuestions file={file} now={now} onAnswer={answer} />
           <RoomQuestions questions={questions} answers={chosenRooms} onAnswer={chooseRoom} />
           <Preview result={file.result} {...{ rooms, roomless, now }} />
-          <GonePreview bookings={gone.flatMap((id) => there.find(id) ?? [])} now={now} />
+          <GonePreview bookings={gone} now={now} />
+          <CancelledHere
+            bookings={todo?.cancelledHere ?? []}
+            {...{ now, isRestoring }}
+            onChange={setRestoring}
+          />
           {file.result.calledOff.length > 0 && count + roomless + gone.length === 0 && (
             <p className="hint">You have no booking for this, so there is nothing to remove.</p>
           )}

@@ -1,7 +1,7 @@
 /** The dialogs over the calendar. At most one of them is open at a time. */
 import { useEffect, useState } from 'react';
 import {
-  useAgenda, useBooking, useColleagues, usePeople, useRooms, useSync,
+  useAgenda, useBooking, useColleagues, usePeople, useRooms, useSeries, useSync,
 } from '../status/hooks.js';
 import type { Act, Outlook, Session } from '../../session/session.js';
 import type { Room } from '../../shapes.js';
@@ -18,16 +18,19 @@ import { ImportDialog } from './ImportDialog.js';
 import { KeysDialog } from './KeysDialog.js';
 import { LeaveDialog } from './LeaveDialog.js';
 import { MembersDialog } from './MembersDialog.js';
-import { NearbyDialog } from '../nearby/NearbyDialog.js';
+import type { NearbyDialogProps } from '../nearby/NearbyDialog.js';
 import type { Leaving } from '../../session/account.js';
 import { stillBookedText } from '../../session/notices.js';
 import { keepsWords } from '../../session/private-words.js';
+import { agendaOf } from '../../session/reading.js';
 import { provenanceOf } from '../booking/provenance.js';
 import { RoomDialog } from './RoomDialog.js';
 import { SearchDialog } from './SearchDialog.js';
 import type { Board } from '../board/useBoard.js';
 import type { BookingDialogState } from '../booking/useBookingDialog.js';
 import { useClock } from '../basics/useClock.js';
+import { useLoaded } from '../basics/useLoaded.js';
+import { Dialog } from '../basics/Dialog.js';
 import { newId } from '../../new-id.js';
 import { quoted } from '../../quote.js';
 
@@ -85,7 +88,8 @@ function Booking({ session, dialog, board, now, act, offer, openAgenda }: Screen
       onChange={dialog.type}
       cancelling={booking && cancellingOf(session, booking, closeAndAct)}
       provenance={provenanceOf(session, draft.bookingId, clock)}
-      series={session.series(draft.bookingId ?? '', now)}
+      series={session.changeableWith(draft.bookingId ?? '', now)}
+      seriesRow={session.seriesRow(booking?.seriesId)}
       known={{
         rooms,
         now,
@@ -97,6 +101,7 @@ function Booking({ session, dialog, board, now, act, offer, openAgenda }: Screen
         people: participants(author, form.invited),
         personName: (id) => people.find((p) => p.id === id)?.name ?? id,
       }}
+      hasAgenda={(id) => session.team.query((tx) => agendaOf(tx, id)).trim() !== ''}
       onSubmit={(submission, together) => {
         const did = draft.bookingId === undefined ? 'booked' : 'changed';
         const dates = [...submission.dates, ...together];
@@ -155,7 +160,9 @@ function Extend(props: ScreenDialogsProps & { readonly extendFrom: string }) {
   const { session, now, act, open, extendFrom } = props;
   const booking = useBooking(session, extendFrom);
   const close = (): void => open(undefined);
-  return booking && <ExtendDialog {...{ session, booking, now, act }} onClose={close} />;
+  const series = useSeries(session, booking?.seriesId);
+  return booking && series
+    && <ExtendDialog {...{ session, booking, series, now, act }} onClose={close} />;
 }
 
 function HandOver(props: ScreenDialogsProps & { readonly handOver: string }) {
@@ -183,23 +190,34 @@ function Search({ session, board, now, open }: ScreenDialogsProps) {
 function Import({ session, now, open, undo }: ScreenDialogsProps) {
   return (
     <ImportDialog
+      session={session}
       rooms={useRooms(session)}
-      me={session.me}
       now={now}
-      nameOf={session.nameOf}
       warning={useSync(session).warning}
       onClose={() => open(undefined)}
-      onStart={(fileName) => session.steps.begin({ words: `${quoted(fileName)} imported` })}
-      there={{ find: (id) => session.booking(id)?.booking, between: session.bookingsBetween }}
-      onBook={(booking) => session.book(booking).kind !== 'rejected'}
-      onMove={(move) => session.move(move).kind !== 'rejected'}
-      onEdit={(change) => session.edit(change).kind !== 'rejected'}
-      onCancel={(id) => session.cancel(id).kind !== 'rejected'}
       onUndo={() => {
         open(undefined);
         undo();
       }}
     />
+  );
+}
+
+const loadNearby = () => import('../nearby/NearbyDialog.js');
+
+/** The code loads before the dialog opens, because people open it when the internet is gone. */
+function Nearby({ isOpen, ...props }: NearbyDialogProps & { readonly isOpen: boolean }) {
+  const { onClose } = props;
+  const loaded = useLoaded(loadNearby);
+  if (!isOpen) return null;
+  if (loaded !== 'failed') return loaded && <loaded.NearbyDialog {...props} />;
+  return (
+    <Dialog small title="Connect a device nearby" testId="nearby-dialog" onClose={onClose} onSubmit={onClose}>
+      <p role="alert">
+        This dialog could not be loaded. Connect to the internet and reload the page once your
+        changes are saved.
+      </p>
+    </Dialog>
   );
 }
 
@@ -267,8 +285,12 @@ export function ScreenDialogs(props: ScreenDialogsProps) {
       {panel === 'leave' && (
         <LeaveDialog {...{ session, onLeave }} onClose={() => open(undefined)} />
       )}
-      {(panel === 'nearby' || scanned !== undefined) && nearby && (
-        <NearbyDialog {...{ nearby, space, scanned }} onClose={() => open(undefined)} />
+      {nearby && (
+        <Nearby
+          {...{ nearby, space, scanned }}
+          isOpen={panel === 'nearby' || scanned !== undefined}
+          onClose={() => open(undefined)}
+        />
       )}
       {panel === 'keys' && <KeysDialog onClose={() => open(undefined)} />}
     </>

@@ -49,8 +49,12 @@ function wordOf(words: string, outlook: Outlook, circumstances: Circumstances): 
         text: `Your first choice looks taken, so one of your alternatives was booked instead.${outlook.caveat ?? ''}`,
         turn: 'undo',
       };
-    case 'merged':
-      return { text: `${words}, except for dates that look taken.`, turn: 'undo' };
+    case 'merged': {
+      // Only `bookSeries` leaves dates out without a reason, and it does so if the room is taken.
+      const { reason } = outlook;
+      const except = reason === undefined ? 'dates that look taken.' : `some dates. ${reason}`;
+      return { text: `${words}, except for ${except}`, turn: 'undo' };
+    }
     default: {
       const rest = stuck === undefined ? '' : ` ${stuck}`;
       const turn = stuck === undefined ? 'undo' : undefined;

@@ -30,6 +30,11 @@ it('a refused series gives one notice, with its dates in order', () => {
   expect(told[0]?.dates?.map(({ id }) => id)).toEqual(['a', 'b', 'c', 'd']);
 });
 
+it('a refused series names its reason if all dates have the same', () => {
+  const of = (id: string, day: number) => listed(id, day, { seriesId: 's', text: 'That room no longer exists.' });
+  expect(gathered([of('b', 1), of('a', 0)], today)[0]?.notice.text).toBe('Mon 4 May; Tue 5 May. That room no longer exists.');
+});
+
 it('a date of another year is shown with its year', () => {
   const dates = [listed('b', 365, { seriesId: 's' }), listed('a', 0, { seriesId: 's' })];
   expect(gathered(dates, today)[0]?.notice.text).toMatch(/^Mon 4 May; Tue,? 4 May 2027\.$/);

@@ -78,10 +78,12 @@ function seriesNotice(newest: Notice, group: readonly ListedNotice[], today: Tod
   const start = ({ notice }: ListedNotice): number => notice.slot?.start ?? 0;
   const dates = group.toSorted((a, b) => start(a) - start(b));
   const starts = [...new Set(dates.map(start))];
+  const hasOneReason = newest.kind === 'refused'
+    && group.every(({ notice }) => notice.text === newest.text);
   const notice: Notice = {
     ...newest,
     headline: `${whatOf(newest)} on ${plural(starts.length, 'date')}`,
-    text: `${datesText(starts, today)}.`,
+    text: `${datesText(starts, today)}.${hasOneReason ? ` ${newest.text}` : ''}`,
     isUndone: dates.some(({ notice }) => notice.isUndone),
     bookingId: undefined, wanted: undefined, got: undefined, again: undefined,
   };

@@ -8,8 +8,9 @@ import { useMemo, useState } from 'react';
 import { rowOfAgenda } from '../../agenda-id.js';
 import { namerOf } from '../../namesakes.js';
 import { isAdmin } from '../../rights.js';
+import { seriesOf } from '../../series.js';
 import { PRIVATE_TITLE } from '../../shapes.js';
-import type { Booking, Engagement, Person, PrivateWords, Room } from '../../shapes.js';
+import type { Booking, Engagement, Person, PrivateWords, Room, Series } from '../../shapes.js';
 import { gathered, type ListedNotice } from './gathered.js';
 import { withLostWork } from './lost-work.js';
 import {
@@ -69,6 +70,9 @@ export function useBooking(session: Session, id: string | undefined): Booking | 
   const words = usePrivateWords(session);
   return useMemo(() => booking && withWords(booking, words.get(booking.id)), [booking, words]);
 }
+
+export const useSeries = ({ team }: Session, id: string | undefined): Series | undefined =>
+  useLive(team, (tx) => seriesOf(tx, id), [id]);
 
 export interface Span {
   readonly from: number;

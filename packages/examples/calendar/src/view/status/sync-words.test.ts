@@ -50,6 +50,12 @@ describe('the state of the connection in words', () => {
     expect(warningOf(disk, [{ ...wire, state: 'waiting' }], { code: 'not-connected' })).toBeUndefined();
   });
 
+  it('explains a server whose release was rolled back without a message for developers', () => {
+    const refused = { ...wire, state: 'refused', code: 'app-newer', reason: 'Update the server first.' } as const;
+    expect(warningOf(disk, [refused]))
+      .toBe('The server runs an earlier version of the calendar, so nothing syncs for now. This device keeps your changes.');
+  });
+
   it('says whether the server refuses the user completely or only in this space', () => {
     const refused = { ...wire, state: 'refused', code: 'token-invalid' } as const;
     expect(refusalOf(undefined, [refused])).toBe('token-invalid');

@@ -74,6 +74,9 @@ export function warningOf(
   }
   const refused = links.find(isRefused);
   if (refused === undefined) return undefined;
+  if (refused.code === 'app-newer') {
+    return 'The server runs an earlier version of the calendar, so nothing syncs for now. This device keeps your changes.';
+  }
   return `The server does not accept this device (${refused.code ?? 'unknown'}): ${refused.reason ?? ''}`;
 }
 
@@ -114,6 +117,8 @@ export function waitingText(
       return `Cancel ${plural(countOf(args.ids), 'booking')}`;
     case 'beginMove':
       return 'Move a series';
+    case 'moveSeriesEnd':
+      return 'Move the end of a series';
     case 'cancel':
       return 'Cancel a booking';
     case 'dismissCancelled':
