@@ -33,7 +33,7 @@ module.exports = {
     ...rooms('src', sdkFolders, undefined, 'packages/sdk'),
     ...rooms('protocol', ['data', 'wire', 'presence', 'exchange', 'files', '.']),
     ...rooms('model', ['values', 'rows', 'words', 'define', 'run', '.']),
-    ...rooms('features', ['multi-space', 'stored-spaces', 'tabs', 'peers', 'export', 'page-cache', 'pages', 'presence', 'across', 'listing', 'heads', 'offline', 'files', 'watch', 'search', 'queries', 'calls', 'order', 'forms', 'undo', 'text', 'workspaces', 'backend', 'mirror', 'group', 'pairing']),
+    ...rooms('features', ['multi-space', 'stored-spaces', 'tabs', 'peers', 'export', 'page-cache', 'pages', 'presence', 'across', 'listing', 'heads', 'offline', 'files', 'watch', 'search', 'queries', 'calls', 'order', 'undo', 'text', 'forms', 'workspaces', 'backend', 'mirror', 'group', 'pairing']),
     ...rooms('replica', ['primitives', 'log', 'outcomes', 'disk', 'identity', 'space', 'links', '.']),
     ...rooms('src', serverFolders, undefined, 'packages/server'),
     ...serverRooms('log', ['wal', '.']),
@@ -106,7 +106,7 @@ module.exports = {
       from: { path: '^packages/examples/' },
       to: { path: '^packages/(sdk|server)/src/(?!(index|node|entries/[^/]+|in-page/index|app-tests/index|react/use-query|react/use-text|react/index|tanstack/index|inspector/index)\\.ts)' },
     },
-    { name: 'pure-has-no-node', severity: 'error', from: { path: pure, pathNot: test }, to: { dependencyTypes: ['core'] } },
+    { name: 'pure-has-no-node', severity: 'error', from: { path: pure, pathNot: [test, '/wal/crc32\\.ts$'] }, to: { dependencyTypes: ['core'] } },
     { name: 'sources-never-import-tests', severity: 'error', from: { path: '^packages/', pathNot: test }, to: { path: `^test/|${test}` } },
     // Vite turns an import with `?url` into the address of that file.
     { name: 'resolvable', severity: 'error', from: {}, to: { couldNotResolve: true, pathNot: '\\?url$' } },

@@ -41,4 +41,4 @@ function step(name, command, args, options = {}) {
   }
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) build();
+if (import.meta.main) build();

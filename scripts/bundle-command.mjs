@@ -56,4 +56,4 @@ export function writeIfChanged(path, contents) {
   if (!existsSync(path) || !readFileSync(path).equals(Buffer.from(contents))) writeFileSync(path, contents);
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) bundleCommand();
+if (import.meta.main) bundleCommand();

@@ -45,4 +45,4 @@ export function bundleSdk() {
   });
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) bundleSdk();
+if (import.meta.main) bundleSdk();

@@ -26,6 +26,7 @@ const stages = [[
   ]),
   ['types of the inspections', [TSC, '-p', 'packages/examples/inspections']],
   ['types of create-oxbow', [TSC, '-p', 'packages/create-oxbow']],
+  ['types of the server for pages', [TSC, '-p', 'packages/server/tsconfig.in-page.json']],
   ['types of the status page', [TSC, '-p', 'packages/server/status-page']],
   // Only one rule needs types, and oxlint would compile every file that it is given.
   ['exhaustive switches', [OXLINT, '--type-aware', 'packages/sdk/src', 'packages/server/src', ...WITHOUT_TESTS]],

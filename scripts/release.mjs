@@ -135,7 +135,7 @@ async function release(version) {
   console.log('Nothing was published. docs/internals/releasing.md lists the remaining steps.');
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) {
+if (import.meta.main) {
   try {
     await release(process.argv[2] ?? '');
   } catch (error) {

@@ -13,18 +13,18 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 40
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
           node-version-file: .nvmrc
           cache: npm
       - run: npm ci
       - run: npm run sim -- --for 20m
       - if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: sweep
           path: .tmp/sweeps
@@ -50,7 +50,7 @@ jobs:
       image: node:26-bookworm
       options: --privileged --init --shm-size 2g
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           # Some tests read the history of the repository.
           fetch-depth: 0
@@ -61,7 +61,7 @@ jobs:
           init-shell: none
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - if: startsWith(matrix.piece, 'planted/')
-        uses: actions/cache@v5
+        uses: actions/cache@v6
         with:
           path: .tmp/planted-seeds
           key: seeds-${{ matrix.piece }}-${{ github.run_id }}

@@ -26,12 +26,12 @@ jobs:
           - { os: ubuntu-latest, command: npm run check }
           - { os: ubuntu-latest, command: npm run sim -- --seeds 1..60 }
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           # Some tests read the history of the repository.
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
           node-version-file: .nvmrc
           cache: npm

@@ -5,7 +5,7 @@
 import { defineApp, mutation, reject, type ReadTx, type Tx } from '@oxbow/sdk';
 import { coordination } from '@oxbow/sdk/backend';
 import { defineInvitations, memberRight } from '@oxbow/sdk/workspaces';
-import { z } from 'zod';
+import * as z from 'zod';
 import { monthOf } from './days.js';
 import { findings } from './findings.js';
 import { copyNotes, indexNotes, isEdited, noteOf, writeNote } from './notes.js';

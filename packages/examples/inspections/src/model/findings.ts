@@ -1,6 +1,6 @@
 /** The search in the notes. An open month answers on the device, and all others on the server. */
 import { query } from '@oxbow/sdk/queries';
-import { z } from 'zod';
+import * as z from 'zod';
 import type { Inspection, Tables } from './tables.js';
 
 export const TYPED_CHARS_MAX = 100;

@@ -5,7 +5,7 @@
  */
 import { mutation, reject, type ReadTx, type Tx } from '@oxbow/sdk';
 import { textMutation, textOf } from '@oxbow/sdk/text';
-import { z } from 'zod';
+import * as z from 'zod';
 import type { Answer, Tables } from './tables.js';
 
 /** An index takes at most so many words of one row. */

@@ -3,7 +3,7 @@ import { table, words, type ReadTx, type RowOf } from '@oxbow/sdk';
 import { coordination } from '@oxbow/sdk/backend';
 import { textTable } from '@oxbow/sdk/text';
 import { invitationTable, type Roles } from '@oxbow/sdk/workspaces';
-import { z } from 'zod';
+import * as z from 'zod';
 
 export const id = z.string().regex(/^[\w-]{1,64}$/);
 export const role = z.enum(['manager', 'inspector', 'viewer']);

@@ -1,5 +1,5 @@
 /** Builds the page and its service worker with Vite, in memory. */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import react from '@vitejs/plugin-react';
 import { build, type InlineConfig } from 'vite';
@@ -13,7 +13,7 @@ export async function buildPage(syncUrl: string, demo?: Demo): Promise<Files> {
   const define = { SYNC_URL: JSON.stringify(syncUrl), DEMO: JSON.stringify(demo ?? null) };
   const page = await bundle({ plugins: [react()], define });
   const kept = [...page].map(([url, content]) =>
-    ({ url, revision: createHash('sha256').update(content).digest('base64url') }));
+    ({ url, revision: hash('sha256', content, 'base64url') }));
   const worker = await bundle({
     define: { KEPT_FILES: JSON.stringify(kept), 'process.env.NODE_ENV': '"production"' },
     build: {

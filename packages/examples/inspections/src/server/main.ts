@@ -8,18 +8,14 @@ import { createServer as createWebServer, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net';
 import { extname, join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { createLogger, createServer } from '@oxbow/server';
+import { createLogger, createServer, isWebSocketUpgrade } from '@oxbow/server';
+import { contentType } from 'mime-types';
 import { runBackend } from '../backend/backend.js';
 import { AUDIENCE, openAccounts } from './accounts.js';
 import { buildPage, type Files } from './build-page.js';
 import { generate } from './demo-data.js';
 import { withRules } from './rules.js';
 import { mailTransport } from './transport.js';
-
-const TYPES: Record<string, string> = {
-  '.html': 'text/html; charset=utf-8', '.js': 'text/javascript', '.css': 'text/css',
-  '.svg': 'image/svg+xml', '.webp': 'image/webp',
-};
 
 const { values: flags } = parseArgs({
   options: {
@@ -36,7 +32,8 @@ const sites = flags.large ? 500 : 12;
 const data = flags.data ?? `.tmp/inspections-${sites}`;
 mkdirSync(data, { recursive: true });
 
-const web = createWebServer().listen(Number(flags.port), '127.0.0.1');
+const web = createWebServer({ shouldUpgradeCallback: isWebSocketUpgrade })
+  .listen(Number(flags.port), '127.0.0.1');
 await once(web, 'listening');
 // reason: a TCP server that listens has an address with a port.
 const origin = `http://127.0.0.1:${(web.address() as AddressInfo).port}`;
@@ -116,6 +113,6 @@ function sendFile(asked: string, response: ServerResponse): void {
     response.writeHead(page.size === 0 ? 503 : 404).end();
     return;
   }
-  const type = TYPES[extname(path)] ?? 'application/octet-stream';
+  const type = contentType(extname(path)) || 'application/octet-stream';
   response.writeHead(200, { 'content-type': type, 'cache-control': 'no-cache' }).end(content);
 }

@@ -1,6 +1,6 @@
 import { defineApp, mutation, table, type ConflictOf } from '@oxbow/sdk';
 import { query } from '@oxbow/sdk/queries';
-import { z } from 'zod';
+import * as z from 'zod';
 
 export type Todo = { id: string; title: string; done: boolean; at: number };
 

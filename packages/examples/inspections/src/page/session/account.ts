@@ -4,7 +4,7 @@
  */
 import { createAuthClient } from 'better-auth/client';
 import { jwtClient } from 'better-auth/client/plugins';
-import { z } from 'zod';
+import * as z from 'zod';
 
 const KEY = 'inspections-account';
 const schema = z.object({ user: z.string(), name: z.string() });
