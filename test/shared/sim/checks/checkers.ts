@@ -18,7 +18,7 @@ import { partsWaitMs } from '../../../../packages/sdk/src/features/multi-space/m
 import { isWithheld } from '../../../../packages/sdk/src/protocol/data/withheld.js';
 import type { Receipt } from '../../../../packages/sdk/src/replica/log/receipt.js';
 import { erasureEntry, SPACE_DELETED, type Erasure } from '../../../../packages/server/src/space/store/erasure.js';
-import { IMPORT_TABLE } from '../../../../packages/server/src/space/import-mark.js';
+import { IMPORT_TABLE } from '../../../../packages/server/src/space/store/import-mark.js';
 import { standInFor } from '../../../../packages/server/src/space/ledger/unproved-ids.js';
 import { SERVER_REPLICA } from '../../../../packages/server/src/space/running/migrate.js';
 import { OVERTAKEN_TABLE } from '../../../../packages/server/src/space/shown/overtaken.js';
@@ -429,6 +429,10 @@ function hasPrivateDetail(app: AppDefinition, name: string): boolean {
 const isForDeleted = ({ outcome }: CommitEntry): boolean =>
   outcome.kind === 'rejected' && outcome.code === SPACE_DELETED;
 
+/** Only a server stops code, so a device can't find the detail by running the update itself. */
+const wasStopped = (entry: CommitEntry | undefined): boolean =>
+  entry?.outcome.kind === 'rejected' && entry.outcome.code === 'limit-exceeded';
+
 const isInDoubt = ({ outcome }: CommitEntry): boolean =>
   outcome.kind === 'rejected' && outcome.code === 'maybe-applied';
 
@@ -460,7 +464,7 @@ const MISFITS: ReadonlySet<string> = new Set(['mutation-unknown', 'mutation-outd
 
 function mustNotFailForItsVersion({ id, outcome }: CommitEntry): void {
   const isMisfit = outcome.kind === 'rejected' && MISFITS.has(outcome.code);
-  must(!isMisfit, 'no update is rejected because of its version', () => updateKey(id));
+  must(!isMisfit, 'no update is rejected because of its version', () => `${updateKey(id)} ${canonical(outcome)}`);
 }
 
 function mustBeSame(a: CommitEntry, b: CommitEntry, promise: string): void {
@@ -506,8 +510,13 @@ export function checkArguments(user: string, entry: CommitEntry, isFromServer: b
   must(areEqual(outcome, forOthers(outcome)), 'only its author gets the detail of a rejection', found);
 }
 
-/** The detail of `ALREADY_DONE` is a part of its code. */
-const forOthers = (outcome: Outcome): Outcome => (areEqual(outcome, ALREADY_DONE) ? outcome : withoutDetail(outcome));
+/** Every reader may see the detail of these rejections, because it is only the ID of an update. */
+const NAMING_NEEDED = ['dependency-refused', 'dependency-review', 'dependency-unknown', 'undo-outdated'];
+
+function forOthers(outcome: Outcome): Outcome {
+  const isPublic = areEqual(outcome, ALREADY_DONE) || (outcome.kind === 'rejected' && NAMING_NEEDED.includes(outcome.code));
+  return isPublic ? outcome : withoutDetail(outcome);
+}
 
 const withoutDetail = <T extends object>(fields: T): T =>
   // reason: `detail` is optional wherever it occurs.
@@ -579,7 +588,7 @@ export function checkReceipt(truth: Truth, receipt: {
   }
   // A deputy has not got the details of other users' rejections, so its history lacks them. Nor
   // has the writer of a bundle, nor a peer if the detail is private (public-entry.ts).
-  const mayBeFromPeer = hasPeers && hasPrivateDetail(app, name);
+  const mayBeFromPeer = hasPeers && (hasPrivateDetail(app, name) || wasStopped(entry));
   const isBare = (truth.hasBranches || isFromBundle || mayBeFromPeer) && !('detail' in receipt.outcome);
   if (entry !== undefined && isForDeleted(entry)) {
     const expected = isBare && hasPrivateDetail(app, name) ? { kind: 'rejected', code: SPACE_DELETED } : entry.outcome;
@@ -605,12 +614,11 @@ export function checkReceipt(truth: Truth, receipt: {
  * There is an exception: two updates can have the same id. A replica cannot distinguish them if it
  * has received all rows instead of single commits.
  */
-export function checkCarried(truth: Truth | undefined, { app, client, updates, receipt, hasReadBundle, hasPeers }: {
-  readonly app: AppDefinition;
+export function checkCarried(truth: Truth | undefined, { client, updates, receipt, hasReadBundle, hasPeers }: {
   readonly client: string;
   /** Another user's bundle has the commits without the details of rejections. */
   readonly hasReadBundle?: boolean;
-  /** So has a peer, if the detail is private. */
+  /** So has a peer. */
   readonly hasPeers?: boolean;
   readonly updates: readonly Update[];
   /** The receipt of the last update. */
@@ -629,7 +637,7 @@ export function checkCarried(truth: Truth | undefined, { app, client, updates, r
   // If the server was restored and has lost the update, its author decides whether to repeat it. So
   // no outcome is expected.
   if (last === undefined || ['unknown', 'rolled-back'].includes(receipt.outcome.kind)) return;
-  const mayBeBare = hasReadBundle || (hasPeers && hasPrivateDetail(app, last.name));
+  const mayBeBare = hasReadBundle || hasPeers;
   const outcomes = [...truth?.asked(last) ?? [], ...truth?.tooOld(last) ?? []]
     .flatMap(({ outcome }) => (mayBeBare ? [outcome, withoutDetail(outcome)] : [outcome])).map((one) => canonical(one));
   must(outcomes.includes(told), 'a receipt tells the truth', () =>
