@@ -30,15 +30,17 @@
  * --world app-code: servers stop mutations, and build indexes in parts. --world guest: the same on
  * a database in which other programs lock rows and fill the disk.
  * --world phone: leader tabs are suspended, frozen, or lose their storage (clients/phone.ts).
+ * --world gathered-commits: after any rebase, the replicas gather the next commits for one.
  * --world short-logs: the replicas keep only a few commits (clients/log-trims.ts).
  * --world many-commits: the same in a busy space, so that the commits also leave the disk.
  * --world small-pages: tables count as large (clients/small-pages.ts). --pageRows 3: the same in
- * any scene.
+ * any scene. --world folds: such a space is busy, and programs crash while they fold its commits.
  * --world constraints: the app has constraints, and its next release adds one (constraints/).
  * --world saves: users save whole rows, which must erase no unseen write (saves/).
  * --world unreadable: programs restart with unsent updates, which their stores often fail to read.
  * --world workspaces: users join a workspace, write in it, and leave it (workspaces/).
  * --world expiry, expiry-combined, expiry-recovery: the servers' commits expire within a second.
+ * --world little-memory, little-memory-postgres: restarted servers have no room for all commits.
  * --world resting: a single server ticks rarely while it leads, as a real one does.
  * --combined 1: the seed draws which features are on together (combined.ts). --world offline: a
  * browser keeps spaces offline while rights end, and spaces are erased and restored (offline/).

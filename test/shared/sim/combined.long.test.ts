@@ -13,6 +13,8 @@ test('tabs keep every guarantee while spaces are erased', () =>
 
 test('updates keep their order when a store fails to read the unsent ones', () => mustHold(1, 6, WORLDS['unreadable']));
 
+test('commits that are gathered for one rebase keep every guarantee', () => mustHold(1, 6, WORLDS['gathered-commits']));
+
 test('members who leave a workspace keep every guarantee', () => mustHold(1, 4, WORLDS['workspaces']));
 
 test('spaces that are kept offline follow ending rights, erasures and a restore', () => mustHold(1, 10, WORLDS['offline']));

@@ -425,7 +425,7 @@ class Run {
     checkNoDoubleBooking(rows, `the order of ${space}`);
     for (const history of swarm.constraints ? truth.histories : []) {
       checkConstraints(history, space, this.#checkedDeeds);
-      checkTickets(history, space, this.#checkedDeeds);
+      checkTickets(history, space, this.#checkedDeeds, surelyKept(swarm));
     }
     for (const history of swarm.saves ? truth.histories : []) {
       checkSaves(history, space, (other) => truthOf(this.#setting, other), this.#checkedDeeds);

@@ -1,9 +1,10 @@
 /** Runs the simulation in scenes that a seed rarely draws by itself. */
-import { describe, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
+import { simulate } from './bundled.js';
 import { HEALING } from './healing.js';
 import { OUTAGES } from './outage.js';
 import { mustHold } from './sweep.js';
-import { SMALL_PAGES } from './worlds.js';
+import { FOLDS, SMALL_PAGES } from './worlds.js';
 
 describe('a simulation of servers and clients with faults', () => {
   test.each(OUTAGES)("serves its clients during the outage '%s', with and without partitions", async (outage) => {
@@ -22,6 +23,16 @@ describe('a simulation of servers and clients with faults', () => {
     mustHold(15, 15, { peers: 1 }));
 
   test('keeps every guarantee with tables in many small pages, for 8 seeds', () => mustHold(1, 8, SMALL_PAGES));
+
+  test('loses nothing when programs crash during a fold, for 3 seeds', async () => {
+    let crashes = 0;
+    for (const seed of [1, 2, 3]) {
+      const { violation, log } = await simulate(seed, { scene: FOLDS, keepLog: true });
+      expect(violation, `npm run sim -- --seed ${seed} --world folds`).toBeUndefined();
+      crashes += log.filter((line) => line.endsWith('crashes during a fold')).length;
+    }
+    expect(crashes).toBeGreaterThan(2);
+  });
 
   test('heals a group of peers whose links fall silent, for 5 seeds', () => mustHold(1, 5, HEALING));
 

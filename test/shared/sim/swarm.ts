@@ -150,6 +150,8 @@ export interface Swarm {
   readonly keptCharsInAll?: number;
   /** How many chars of commits the replicas keep (clients/log-trims.ts). Default: no limit. */
   readonly keptChars?: number;
+  /** See `limits.gatherRunsMin`, which the short logs of a scene would hardly ever reach. */
+  readonly gatherRunsMin?: number;
   /** See `PaxosLimits.loneTickMs`. */
   readonly loneTickMs?: number;
   readonly spaces: readonly string[];
@@ -386,7 +388,10 @@ export interface StoreFaults {
   readonly broken: number;
   /** Mean time between deletions of the open store, in ms. 0: never. */
   readonly deletedEveryMs: number;
-  /** Probability that a crash is followed by the loss of the whole store. */
+  /**
+   * Probability that a crash is followed by the loss of the whole store. In a browser, also the
+   * probability that a store which has survived is damaged.
+   */
   readonly evicted: number;
 }
 

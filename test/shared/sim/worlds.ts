@@ -21,6 +21,11 @@ export const SMALL_PAGES: Scene = {
   faults: { keptEntries: 4, programs: { crashEveryMs: 1_500 } },
 };
 
+/** A busy space with many pages, whose commits are folded and then leave the disk. */
+export const FOLDS: Scene = {
+  servers: 1, programs: 2, browsers: 1, pageRows: 1, idle: 0, faults: { ...MANY_COMMITS, turmoilMs: 6_000 },
+};
+
 /** The tabs have only a phone's faults, so that the time until an update is saved has a bound. */
 export const PHONE: Scene = {
   servers: 1, programs: 0, browsers: 1, tabs: 3, idle: 0,
@@ -110,6 +115,7 @@ export const WORLDS: Readonly<Record<string, Scene>> = {
   'long-turns': { servers: 3, browsers: 0, faults: LONG_TURNS },
   'long-turns-postgres': { postgres: 1, faults: LONG_TURNS },
   guest: { postgres: 1, faults: { ...APP_CODE, database: { lockEveryMs: 3_000, fullEveryMs: 5_000 } } },
+  'gathered-commits': { sharing: 1, faults: { gatherRunsMin: 1 } },
   'short-logs': { reads: 1, faults: { keptChars: 2_000 } },
   expiry: { faults: EXPIRY },
   'expiry-combined': { combined: 1, faults: EXPIRY },
@@ -118,6 +124,7 @@ export const WORLDS: Readonly<Record<string, Scene>> = {
   'little-memory-postgres': { postgres: 1, faults: LITTLE_MEMORY },
   'many-commits': { servers: 1, programs: 2, browsers: 0, faults: MANY_COMMITS },
   'small-pages': SMALL_PAGES,
+  folds: FOLDS,
   resting: { servers: 1, reads: 1, faults: { loneTickMs: 500 } },
   regrouping: { regrouping: 1 },
   backends: { backends: 1 },

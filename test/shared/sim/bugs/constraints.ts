@@ -36,11 +36,27 @@ export const CONSTRAINT_BUGS: readonly PlantedBug[] = [
     put: '',
   },
   {
+    name: 'sum-includes-replaced-rows',
+    what: 'a sum still includes the old value of a row that the update has changed',
+    breaks: FAIR, home,
+    file: 'packages/sdk/src/model/rows/totals/total.ts',
+    find: 'addInteger(this, sign * value);',
+    put: 'addInteger(this, sign > 0 ? value : 0);',
+  },
+  {
+    name: 'answers-outlive-their-attempt',
+    what: 'the constraints of an alternative get the totals of the attempt before it',
+    breaks: FAIR, home,
+    file: 'packages/sdk/src/model/rows/transaction.ts',
+    find: '    this.answers = undefined;\n',
+    put: '',
+  },
+  {
     name: 'older-duplicates-are-blamed',
     what: 'a row that is older than a unique index can no longer be edited',
     breaks: FAIR, home,
     file: CONSTRAINTS,
-    find: '\n      && fields.some((field) => fieldText(row[field]) !== fieldText(found.row(key)?.[field]))',
+    find: ' || claim === uniqueClaim(index, found.row(key))',
     put: '',
   },
   {
@@ -60,6 +76,18 @@ export const CONSTRAINT_BUGS: readonly PlantedBug[] = [
     put: 'made.length === inserts.length',
     // Otherwise a device would show the misplaced edit before the commits are checked.
     without: { file: 'test/shared/sim/checks/oracle.ts', find: '  checkShownTickets(space, client.name);\n', put: '' },
+  },
+  {
+    name: 'lost-rows-are-not-checked',
+    what: 'after a restore, an edit lands on the row that has taken the key of a lost one',
+    breaks: OWN_ROW,
+    home: {
+      ...home,
+      faults: { restore: { backupAtMs: 0, restoreAfterMs: 1_500, deaf: 0 }, turmoilMs: 3_000, mutateEveryMs: 60 },
+    },
+    file: 'packages/server/src/space/shown/lost-rows.ts',
+    find: 'if (isNothingLost) return undefined;',
+    put: 'return undefined;',
   },
   {
     name: 'rebase-ignores-moved-inserts',

@@ -116,8 +116,8 @@ export const RELEASE_BUGS: readonly PlantedBug[] = [
     what: 'a server runs an older update without the argument that it no longer knows',
     breaks: VALUE, home,
     file: 'packages/server/src/space/decision.ts',
-    find: 'this.#dropsArgument(update, author)',
-    put: 'false',
+    find: 'return ran.result ? ARGUMENT_GONE : undefined;',
+    put: 'return ran.result && false ? ARGUMENT_GONE : undefined;',
   },
   {
     name: 'min-version-rejects-earlier-work',

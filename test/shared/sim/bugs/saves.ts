@@ -35,8 +35,8 @@ export const SAVE_BUGS: readonly PlantedBug[] = [
     what: 'a put erases what `server.after` has written for the pending save beneath it',
     breaks: STAMP_KEPT, home,
     file: 'packages/server/src/space/shown/unseen-values.ts',
-    find: '!wasSeen(present, name) && ',
-    put: "name !== 'stamp' && !wasSeen(present, name) && ",
+    find: '!wasSeen(field) && ',
+    put: "field !== 'stamp' && !wasSeen(field) && ",
   },
   {
     name: 'seen-rows-prove-nothing',

@@ -14,6 +14,15 @@ const PAGES_WITHOUT_TABS: ListedBug['faults'] = {
   },
 };
 
+/** The browser often ends with unsent updates, and then often finds its store damaged. */
+const DAMAGED_PROFILES: ListedBug['faults'] = {
+  restore: undefined, mutateEveryMs: 1_500,
+  browsers: {
+    quitEveryMs: 3_000, offlineEveryMs: 500, openEveryMs: 500, closeEveryMs: 0, crashEveryMs: 0,
+    store: { fullEveryMs: 0, broken: 0, deletedEveryMs: 0, evicted: 0.5 },
+  },
+};
+
 const MANY_RETRIES = {
   rooms: ['blue'], mutateEveryMs: 250, burst: 1, browsers: { retries: 1, alone: 0, openEveryMs: 500 },
 };
@@ -92,6 +101,25 @@ const bugs: readonly ListedBug[] = [
     file: `${sdk}/drivers/storage/store-witness.ts`,
     find: '    if (isFresh) spaces?.add(GONE);\n    this.#become(spaces ?? []);',
     put: '    if (isFresh || spaces === undefined) this.#become([]);\n    if (isFresh) spaces?.add(GONE);',
+  },
+  {
+    name: 'tabs-missing-record-not-noticed',
+    what: 'a replica does not compare its updates with the note of what it had saved',
+    breaks: 'a browser reports what it loses',
+    // Updates must stay unsent until their tab has noted them.
+    faults: { ...DAMAGED_PROFILES, mutateEveryMs: 3_000, servers: { crashEveryMs: 500, downMs: 8_000 } },
+    file: `${sdk}/host/stored-space.ts`,
+    find: '{ ...read, lastSaved, isChecked',
+    put: '{ ...read, isChecked',
+  },
+  {
+    name: 'tabs-salvage-unused',
+    what: 'a store with damaged rows is replaced without the updates of the spaces that are not open yet',
+    breaks: 'no saved update is lost',
+    faults: DAMAGED_PROFILES,
+    file: `${sdk}/host/replica-host.ts`,
+    find: 'salvaged ? spacesWithWork(salvaged) : []',
+    put: 'salvaged ? spacesWithWork({ ...salvaged, updates: [] }) : []',
   },
   {
     name: 'tabs-issued-anew-twice',

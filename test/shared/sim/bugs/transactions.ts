@@ -35,7 +35,7 @@ const bugs: readonly Omit<PlantedBug, 'home'>[] = [
     what: 'a space checks single rows that an update has read, but no ranges',
     breaks: 'updates are serializable',
     file: home,
-    find: 'ranges: [...reads.ranges, FORM]',
+    find: 'ranges: [...joined(reads.ranges), FORM]',
     put: 'ranges: [FORM]',
   },
   {

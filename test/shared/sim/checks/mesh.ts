@@ -117,9 +117,8 @@ export class MeshChecks {
   }
 
   #mustBeGenuine(args: unknown, space: string, where: string): void {
-    const wish = wishIn(args);
-    if (wish !== FORGED && (this.#written.get(wish)?.space ?? space) === space) return;
-    throw new Violation('nobody accepts what a liar has forged', `${JSON.stringify(args)} in ${space} at ${where}`);
+    checkNotForged(args, space, where);
+    if ((this.#written.get(wishIn(args))?.space ?? space) !== space) throw forgery(args, space, where);
   }
 
   /** Each update must be committed in the name of its author, whoever has brought it. */
@@ -168,6 +167,13 @@ function certifiedBy(frame: string): string | undefined {
 
 const wishIn = (args: unknown): unknown =>
   (typeof args === 'object' && args !== null && 'wish' in args ? args.wish : undefined);
+
+const forgery = (args: unknown, space: string, where: string): Violation =>
+  new Violation('nobody accepts what a liar has forged', `${JSON.stringify(args)} in ${space} at ${where}`);
+
+export function checkNotForged(args: unknown, space: string, where: string): void {
+  if (wishIn(args) === FORGED) throw forgery(args, space, where);
+}
 
 /** A peer may say anything about our own updates. That must not make us hold them back. */
 export function checkWordsCountNothing(machine: ReplicaMachine, frame: string, deliver: () => void): void {

@@ -41,6 +41,7 @@ export class Browsers implements Part {
   readonly #turmoil: Turmoil;
   readonly #undos: Random;
   readonly #retries: Random;
+  readonly #damages: Random;
   readonly #profiles: readonly Profile[];
   #tabs: SimTab[] = [];
   #opened = 0;
@@ -55,6 +56,7 @@ export class Browsers implements Part {
     this.#turmoil = new Turmoil(world, this.#random);
     this.#undos = seeds.fork('undos');
     this.#retries = seeds.fork('retries');
+    this.#damages = seeds.fork('damaged profiles');
     this.#profiles = Array.from({ length: browsers.count }, (_, index) => this.#profile(`p${index + 1}`));
   }
 
@@ -350,13 +352,13 @@ export class Browsers implements Part {
 
   /**
    * Crashes all tabs of the profile, as if the browser had ended. Sometimes the browser then
-   * deletes the profile's storage.
+   * deletes the profile's storage, or finds it damaged.
    */
   #quit(profile: Profile): void {
     const { name, disk, saved, losses } = profile;
     if (!disk.isRewritten) return;
     for (const tab of this.#open(profile)) this.#crash(tab);
-    if (!this.#random.chance(this.#swarm.store.evicted)) return;
+    if (!this.#random.chance(this.#swarm.store.evicted)) return this.#maybeDamage(profile);
     const isWitnessed = this.#random.chance(0.8);
     this.#setting.world.trace(`${name} is evicted${isWitnessed ? '' : ', and so is its witness'}`);
     disk.evict(isWitnessed);
@@ -366,6 +368,21 @@ export class Browsers implements Part {
     // A tab that has closed the space does not notice if the update is committed under a new id.
     losses.lost(new Map(lost.filter(([key, space]) => truths.get(space)?.everBorn(key) !== true)), isWitnessed);
     if (this.#random.chance(0.5)) this.#openForAMoment(profile);
+  }
+
+  #maybeDamage({ name, disk, saved, losses }: Profile): void {
+    if (!this.#damages.chance(this.#swarm.store.evicted)) return;
+    if (this.#damages.chance(0.4)) return disk.damageRows(REWRITTEN_MS);
+    disk.leaveOutRecord(this.#damages, ({ space, noted }) => {
+      this.#setting.world.trace(`${name} lacks a record of ${space}, with ${noted.length} noted updates`);
+      const truth = truthOf(this.#setting, space);
+      const lost = noted.filter((key) => saved.get(key) === space && !truth.everBorn(key));
+      losses.lost(new Map(lost.map((key) => [key, space])), true);
+      const left = disk.updatesOf(space);
+      for (const [key, where] of saved) {
+        if (where === space && !left.has(key) && !truth.csnByUpdate.has(key)) saved.delete(key);
+      }
+    });
   }
 
   /** Opens a tab that may crash before it can report that updates were lost. */
@@ -451,8 +468,10 @@ export class Browsers implements Part {
       if (isRepeated) throw new Violation('an update that a restore removed is not repeated by itself', key);
       return key;
     });
+    // The profile notes a saved update under its first id, also if it was reissued later.
+    const firstKeys = rolledBack.map(({ id, firstId = id }) => updateKey(firstId));
     checkRolledBack(truth, new Map(missing.map(([key]) => [key, profile.name])), {
-      keys: new Set([...keys, ...profile.dismissed.get(space) ?? []]), counted: profile.forgotten.count,
+      keys: new Set([...keys, ...firstKeys, ...profile.dismissed.get(space) ?? []]), counted: profile.forgotten.count,
     });
   }
 

@@ -126,7 +126,7 @@ export class Drawer {
     for (const [program, all] of this.#taken) {
       for (const { space, updates, receipt } of all) {
         checkCarried(truths.get(space), {
-          app: program.app, client: program.name, updates, receipt, hasReadBundle: program.readBundleAtMs !== undefined,
+          client: program.name, updates, receipt, hasReadBundle: program.readBundleAtMs !== undefined,
           hasPeers: this.#parts.nearby !== undefined,
         });
       }

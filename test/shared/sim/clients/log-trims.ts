@@ -31,12 +31,13 @@ export class LogTrims {
   }
 
   extend({ machine, now }: ExtendedHost, isAlone: boolean): void {
-    const { keptChars = Infinity } = this.#setting.swarm;
+    const { keptChars = Infinity, gatherRunsMin } = this.#setting.swarm;
     machine.extend('observer', {
       onOpened: (space) => {
         const open = machine.spaces.get(space);
         if (open === undefined) return;
         open.keptChars = keptChars;
+        open.gatherRunsMin = gatherRunsMin ?? open.gatherRunsMin;
         this.#checkReopened(open);
       },
       endTurn: (news) => {

@@ -1,8 +1,8 @@
 /**
  * Checks that users hear of updates that were lost when the browser deleted the storage of a
- * profile. There is one exception. The SDK notes in `localStorage` that a store existed
- * (drivers/storage/store-witness.ts). If the browser has deleted this note, too, nobody can know of
- * the loss.
+ * profile, or left some of its records out. There is one exception. The SDK notes in `localStorage`
+ * that a store existed (drivers/storage/store-witness.ts). If the browser has deleted this note,
+ * too, nobody can know of the loss.
  */
 import { Violation, type Truth } from '../checks/checkers.js';
 
@@ -14,7 +14,7 @@ export class Losses {
   readonly #unreported = new Map<string, string>();
 
   /**
-   * Call this when the browser has deleted the storage. `saved` are the updates that were only
+   * Call this when the browser has deleted records. `saved` are the updates that were only
    * there. `isWitnessed` is true if the note in `localStorage` still exists.
    */
   lost(saved: ReadonlyMap<string, string>, isWitnessed: boolean): void {

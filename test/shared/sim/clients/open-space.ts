@@ -11,6 +11,7 @@ import {
   SessionChecker, Violation, type RowsByTable, type Truth,
 } from '../checks/checkers.js';
 import { deviceNamed, userNamed } from '../world/network.js';
+import { checkNotForged } from '../checks/mesh.js';
 import { checkViews, committedRows } from '../checks/oracle.js';
 import type { Shown } from '../checks/order-history.js';
 import type { Screen } from '../checks/shown.js';
@@ -123,6 +124,7 @@ export class OpenSpace {
   #learned(entry: CommitEntry): void {
     const { name: client, user, csnOf } = this.#viewer;
     checkLearned(this.truth, client, entry);
+    checkNotForged(entry.body?.args, this.name, client);
     const { swarm, world: { now } } = this.#setting;
     // Peers and files pass on commits in the form that every reader may have.
     const isFromServer = swarm.mesh === undefined && swarm.programs.files.everyMs === 0;

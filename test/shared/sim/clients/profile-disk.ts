@@ -3,15 +3,16 @@
  * carries out transactions in order, even if the tab that asked for them is closed. Only the answer
  * needs the tab. If a tab crashes, its last transactions may or may not have happened.
  */
-import { OxbowError, profileOf, type ReplicaId, type UpdateId } from '@oxbow/sdk/internal';
+import { OxbowError, profileOf, updateKey, type ReplicaId, type UpdateId } from '@oxbow/sdk/internal';
 import { COLLECTIONS } from '../../../../packages/sdk/src/drivers/storage/storage.js';
 import { StoreWitness } from '../../../../packages/sdk/src/drivers/storage/store-witness.js';
 import type { WitnessPlace } from '../../../../packages/sdk/src/drivers/storage/witness-place.js';
 import type {
-  Collection, Done, KeyRange, Storage, Store, StoreOp,
+  Collection, Done, KeyRange, Salvaged, Storage, Store, StoreOp,
 } from '../../../../packages/sdk/src/drivers/storage/storage.js';
+import { NOTE_MS } from '../../../../packages/sdk/src/host/last-saved.js';
 import { storeRenewalsMax, unsavedLeaveMs } from '../../../../packages/sdk/src/protocol/data/limits.js';
-import { spaceRange, type Records } from '../../../../packages/sdk/src/replica/disk/store-keys.js';
+import { conflictPrefix, spaceOfKey, spaceRange, type Records } from '../../../../packages/sdk/src/replica/disk/store-keys.js';
 import { Violation, type Truth } from '../checks/checkers.js';
 import { diskDelayMs, type DiskFaults } from '../world/disk.js';
 import type { Random } from '../world/random.js';
@@ -20,7 +21,16 @@ import type { Process, World } from '../world/world.js';
 
 export type SharedStorage = Storage & Required<Pick<Storage, 'share' | 'sharedName'>>;
 
+const EVERYTHING: KeyRange = { from: '', to: '\uffff' };
+
 type Faults = DiskFaults & Pick<StoreFaults, 'broken'>;
+
+/** The updates in a record that the browser has left out. */
+export interface LeftOut {
+  readonly space: string;
+  /** The keys of those whose tab has had the time to note that they were saved. */
+  readonly noted: readonly string[];
+}
 
 export class ProfileDisk {
   readonly #name: string;
@@ -42,6 +52,10 @@ export class ProfileDisk {
   readonly #ids = new Set<string>();
   /** Every record of updates that was ever written, with the virtual time of that write. */
   readonly #updatesEver: { readonly key: string; readonly value: string; readonly ms: number }[] = [];
+  /** For each update that was ever written: whether its tab has had the time to note that. */
+  readonly #isNoted = new Map<string, boolean>();
+  /** Set while the rows are damaged: how long the tabs get to write a new store. */
+  #damageGraceMs: number | undefined;
   #isThere = false;
   /** The `localStorage` of the site. The browser may delete the store and keep this. */
   readonly #besides = new Map<string, string>();
@@ -65,6 +79,8 @@ export class ProfileDisk {
   #lastAnsweredAt = -1;
   /** A tab that can neither open the store nor write to it. */
   cutOff: Process | undefined;
+  /** If this is set, the store has `free`, and this is called with each space that it deletes. */
+  onFreed: ((space: string) => void) | undefined;
 
   constructor(name: string, world: World, options: { random: Random; faults: Faults }) {
     this.#name = name;
@@ -161,11 +177,56 @@ export class ProfileDisk {
     if (!isWitnessed) this.#besides.clear();
   }
 
+  /**
+   * The browser repairs the store while no tab is open, and leaves out a record of updates. That is
+   * mostly the last one of a replica, whose absence no other record shows.
+   */
+  leaveOutRecord(random: Random, done: (leftOut: LeftOut) => void): void {
+    this.#after(() => {
+      const records = this.#read('updates', EVERYTHING);
+      const last = records.at(-1);
+      if (last === undefined) return;
+      const [key, record] = random.chance(0.6) ? last : random.pick(records);
+      this.#table('updates').delete(key);
+      done({ space: spaceOfKey(key), noted: updatesIn(key, record).filter((one) => this.#isNoted.get(one)).map(withoutSpace) });
+    });
+  }
+
+  /** The next read of pages by the tab that has the store costs the store, as it does in Chrome. */
+  damageRows(graceMs: number): void {
+    this.#damageGraceMs = graceMs;
+  }
+
+  /** Returns what the driver can still read, if this read meets damaged rows. */
+  #meetDamage(store: Store, collection: Collection): Salvaged | undefined {
+    const graceMs = this.#damageGraceMs;
+    const isOwner = store === this.#leaderTab && store.onLost !== undefined;
+    if (graceMs === undefined || collection !== 'pages' || !isOwner) return undefined;
+    this.#damageGraceMs = undefined;
+    if (this.isSound || !this.mayBeDeleted) return undefined;
+    const salvaged = { meta: this.#read('meta', EVERYTHING), updates: this.#read('updates', EVERYTHING) };
+    this.#world.trace(`the rows of ${this.#name} cannot be read`);
+    this.delete(graceMs);
+    return salvaged;
+  }
+
   #clear(): void {
+    for (const update of this.#isNoted.keys()) this.#isNoted.set(update, false);
     this.#generation += 1;
     this.#isThere = false;
     this.#leaderTab = undefined;
     for (const table of this.#data.values()) table.clear();
+  }
+
+  /** The keys of the updates of this space that are stored on this disk. */
+  updatesOf(space: string): Set<string> {
+    return new Set(this.records('updates', space).flatMap(([key, record]) => updatesIn(key, record).map(withoutSpace)));
+  }
+
+  /** True if the update is stored on this disk under a new id. */
+  holdsReissued(space: string, { replica, seq }: UpdateId): boolean {
+    const formerly = `"formerly":{"replica":"${replica}","seq":${seq}}`;
+    return this.records('updates', space).some(([, record]) => record.includes(formerly));
   }
 
   /** True if the update is stored on this disk. */
@@ -204,6 +265,7 @@ export class ProfileDisk {
     };
     let vanished = meetWitness();
     let onLost: Store['onLost'];
+    let salvaged: Salvaged | undefined;
     const isLost = (): boolean => generation !== this.#generation;
     let failingSinceMs: number | undefined;
     const noteAnswer = (error: OxbowError | undefined): void => {
@@ -223,7 +285,12 @@ export class ProfileDisk {
       get vanished() {
         return vanished;
       },
+      get salvaged() {
+        return salvaged;
+      },
       noteUnsettled: (space, isSo) => witness.note(space, isSo),
+      noteSaved: (saved) => witness.noteSaved(saved),
+      lastSaved: () => witness.lastSaved(),
       // When the store is deleted, the tab hears of it in a later event, as in a browser.
       get onLost() {
         return onLost;
@@ -233,17 +300,20 @@ export class ProfileDisk {
       },
       renew: (done) => this.#later(tab, () => {
         generation = this.#generation;
+        salvaged = undefined;
         vanished = meetWitness();
         done({ ok: true, value: undefined });
       }),
       read: (collection, range, done) => {
         let read: readonly (readonly [string, string])[] = [];
         this.#transaction(tab, () => {
+          if (tab.isAlive && this.#stores.has(store)) salvaged ??= this.#meetDamage(store, collection);
           if (!isLost()) read = this.#read(collection, range);
         }, () => done(isLost() ? { ok: false, error: lost() } : { ok: true, value: read }));
       },
       write: (ops, done, unless) => {
         let error: OxbowError | undefined;
+        let added: readonly string[] = [];
         this.#transaction(tab, () => {
           if (isLost()) error = lost();
           else if (tab === this.cutOff) error = unavailable();
@@ -257,12 +327,28 @@ export class ProfileDisk {
           if (ops.some(({ key }) => key === unless)) this.#leaderTab = store;
           this.#leaderTab ??= store;
           if (this.#leaderTab !== store) throw new Violation('a tab writes no more after another has taken the store over', tab.name);
+          added = this.#newUpdatesIn(ops);
           this.#apply(ops);
         }, () => {
+          if (error === undefined && added.length > 0) {
+            const writtenIn = generation;
+            this.#world.after(2 * NOTE_MS, tab.bound(() => {
+              if (!this.#stores.has(store) || writtenIn !== this.#generation) return;
+              for (const update of added) this.#isNoted.set(update, true);
+            }));
+          }
           noteAnswer(error);
           done(error === undefined ? { ok: true, value: undefined } : { ok: false, error });
         });
       },
+      free: this.onFreed && ((range, done, unless) => {
+        let error: OxbowError | undefined;
+        this.#transaction(tab, () => {
+          if (isLost()) error = lost();
+          else if (unless !== undefined && this.#table('meta').has(unless)) error = taken();
+          else this.#free(range);
+        }, () => done(error === undefined ? { ok: true, value: undefined } : { ok: false, error }));
+      }),
       leave: () => { this.#stores.delete(store); },
       close: (done) => {
         this.#stores.delete(store);
@@ -327,6 +413,26 @@ export class ProfileDisk {
       .sort(([a], [b]) => (a < b ? -1 : a > b ? 1 : 0));
   }
 
+  #free(range: KeyRange): void {
+    const space = spaceOfKey(range.from);
+    this.#world.trace(`${this.#name} frees ${space || '"the reserve"'}`);
+    const conflicts = this.#read('meta', range).filter(([key]) => key.startsWith(conflictPrefix(space)));
+    const [work] = [...this.#read('updates', range), ...conflicts];
+    if (work !== undefined) throw new Violation('making room deletes only downloads', JSON.stringify(work[0]));
+    for (const collection of COLLECTIONS) {
+      for (const [key] of this.#read(collection, range)) this.#table(collection).delete(key);
+    }
+    if (space !== '') this.onFreed?.(space);
+  }
+
+  #newUpdatesIn(ops: readonly StoreOp[]): string[] {
+    const added = ops
+      .flatMap((op) => (op.kind === 'put' && op.collection === 'updates' ? updatesIn(op.key, op.value) : []))
+      .filter((update) => !this.#isNoted.has(update));
+    for (const update of added) this.#isNoted.set(update, false);
+    return added;
+  }
+
   #apply(ops: readonly StoreOp[]): void {
     for (const op of ops) {
       if (op.kind === 'put') this.#put(op.collection, op.key, op.value);
@@ -354,6 +460,14 @@ function hasUpdate(records: Records, space: string, { replica, seq }: UpdateId):
   const line = `\n{"id":{"replica":"${replica}","seq":${seq}},`;
   return records.some(([key, record]) => key >= from && key < to && record.includes(line));
 }
+
+/** Each update of the record, as its space and its key with a blank between them. */
+function updatesIn(key: string, record: string): string[] {
+  return [...record.matchAll(/\n\{"id":(\{[^}]+\})/g)]
+    .map(([, id = '']) => `${spaceOfKey(key)} ${updateKey(JSON.parse(id))}`);
+}
+
+const withoutSpace = (update: string): string => update.slice(update.indexOf(' ') + 1);
 
 const aliveness = (tab: Process) => (): boolean => tab.isAlive;
 

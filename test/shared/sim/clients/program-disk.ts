@@ -9,6 +9,8 @@ import type {
 import { OxbowError } from '@oxbow/sdk/internal';
 import { COLLECTIONS } from '../../../../packages/sdk/src/drivers/storage/storage.js';
 import { RECORD_KEY } from '../../../../packages/sdk/src/features/group/machine/record.js';
+import { NO_TABLE } from '../../../../packages/sdk/src/replica/disk/folds.js';
+import { readPage } from '../../../../packages/sdk/src/replica/disk/pages.js';
 import { spaceRange, type Records } from '../../../../packages/sdk/src/replica/disk/store-keys.js';
 import { drawDiskDelay, type DiskFaults } from '../world/disk.js';
 import type { Random } from '../world/random.js';
@@ -33,6 +35,8 @@ export class ProgramDisk implements Storage {
   unreadable = 0;
   /** Called with each transaction that has happened, also if the program gets no answer. */
   onApplied: ((ops: readonly StoreOp[]) => void) | undefined;
+  /** Called when a transaction begins that folds commits. */
+  onFold: (() => void) | undefined;
   /** Called when an empty store replaces a deleted one, before the program hears of it. */
   onRenewed: (() => void) | undefined;
   #isGone = false;
@@ -134,6 +138,7 @@ export class ProgramDisk implements Storage {
         const renewals = this.#renewals;
         const transaction = { ops, renewals };
         this.#underWay.push(transaction);
+        if (ops.some(isFold)) this.onFold?.();
         this.#later(() => {
           this.#underWay = this.#underWay.filter((other) => other !== transaction);
           const error = renewals === this.#renewals ? this.#failure() : lost();
@@ -205,5 +210,8 @@ export class ProgramDisk implements Storage {
     this.#world.after(this.#lastDoneAt - this.#world.now, this.#process.bound(run));
   }
 }
+
+const isFold = (op: StoreOp): boolean =>
+  op.kind === 'put' && op.collection === 'pages' && readPage(0, op.value, true)?.slot.table === NO_TABLE;
 
 const lost = (): OxbowError => new OxbowError('store-lost', 'It was deleted while it was open.');

@@ -18,6 +18,8 @@ import { SimProgram } from './program.js';
  * read must include the commit.
  */
 const GOSSIP = 0.2;
+/** Probability that a program crashes while its disk writes a fold. */
+const CRASH_IN_FOLD = 0.1;
 const GOSSIP_MS = 0.05;
 
 /** How long programs may take to agree with each other when the faults between them have ended. */
@@ -222,6 +224,13 @@ export class Programs implements Part {
       this.#drawer.forgetClosed(program);
     });
     turmoil.every(swarm.crashEveryMs, () => this.#crash(program));
+    program.disk.onFold = () => {
+      if (swarm.crashEveryMs === 0 || !this.#random.chance(CRASH_IN_FOLD)) return;
+      turmoil.at(0, () => {
+        this.#setting.world.trace(`${program.name} crashes during a fold`);
+        this.#crash(program);
+      });
+    };
     turmoil.every(swarm.store.deletedEveryMs, () => program.deleteStore());
     turmoil.every(swarm.store.fullEveryMs, () => {
       program.setFull(true);

@@ -188,6 +188,9 @@ export class SimTab implements Viewer, Customer {
           this.#parts.setting.shown.counted(deviceNamed(name), countIn(error.message));
         }
         if (error.code === 'store-evicted') profile.losses.reported(this.#host.storage.evicted?.unsynced ?? []);
+        if (error.code === 'store-damaged' && error.message.includes('may be lost')) profile.losses.reported(error.message.split("'").slice(1, 2));
+        // The simulated browser leaves out only records of updates.
+        if (error.code === 'store-damaged' && error.message.includes('Conflicts')) throw new Violation('a browser reports only what it has lost', error.message);
       },
     };
     this.#undoer = !hasFeature(swarm, 'undo stack') ? undefined : new Undoer({
@@ -667,6 +670,8 @@ export class SimTab implements Viewer, Customer {
     const isKept = !this.#isAway && this.#spaces.get(space)?.open.replica.isLeaderTab === true;
     // The tab that writes the store may have given the update a new id since.
     if (swarm.restore !== undefined && !isKept) return;
+    // A page that was left hears late of its last write, which the next page may have reissued.
+    if (!isKept && disk.holdsReissued(space, id)) return;
     if (!disk.isRewritten || disk.holds(space, id) || this.#truthOf(space).everHeld(updateKey(id))) return;
     throw new Violation('an update that is reported as saved is on disk', `${updateKey(id)} at ${this.name}`);
   }

@@ -47,7 +47,7 @@ export const isRetried = ({ name, outcome, undoes }: ConflictRecord): boolean =>
  * the checkers can see whether a call is applied twice.
  */
 export function drawMutation(random: Random, replica: SpaceReplica<typeof app>, swarm: Swarm): Drawn {
-  if (swarm.constraints && random.chance(0.3)) return drawTicket(random, replica, swarm.spaces);
+  if (swarm.constraints && random.chance(0.3)) return drawTicket(random, replica, swarm);
   if (swarm.constraints && random.chance(0.75)) return drawStock(random, replica, swarm.spaces);
   if (swarm.saves && random.chance(0.75)) return drawSave(random, replica, swarm.spaces);
   if (hasFeature(swarm, 'ordered lists') && random.chance(0.35)) {

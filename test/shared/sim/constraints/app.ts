@@ -1,19 +1,22 @@
 /**
  * The part of the simulated app that has constraints (`--world constraints`): items on shelves. Its
  * mutations check nothing, and write whatever their steps say, so only the constraints keep order.
- * Version 2 adds a unique index, when the rows already have duplicates.
+ * Version 2 makes an index caseless and unique, when the rows already have duplicates.
  */
-import { defineApp, mutation, reject, table, unchecked, type Tx } from '@oxbow/sdk/internal';
+import { caseless, defineApp, mutation, reject, table, unchecked, type Tx } from '@oxbow/sdk/internal';
 import type { app } from '../clients/app.js';
 import { ticketMutations, ticketTables } from './tickets.js';
 
 export const SHELF_ITEMS_MAX = 3;
+export const SHELF_WEIGHT_MAX = 9;
 
 export interface Item {
   readonly id: string;
   readonly shelf: string | null;
-  readonly code: number | null;
+  readonly code: string | null;
+  readonly isRemoved?: boolean;
   readonly note: number;
+  readonly weight: number | null;
 }
 
 export type Step =
@@ -35,9 +38,9 @@ const tablesOf = (version: number) => ({
   shelf: table<{ readonly id: string }>()({ key: 'id' }),
   item: table<Item>()({
     key: 'id',
-    indexes: { byShelf: ['shelf'], byCode: ['code'] },
+    indexes: { byShelf: ['shelf'], byCode: [version === 1 ? 'code' : caseless('code')] },
     references: { shelf: 'shelf' },
-    unique: version === 1 ? [] : ['byCode'],
+    unique: version === 1 ? [] : [{ index: 'byCode', unless: 'isRemoved' }],
   }),
 });
 export type StockTables = ReturnType<typeof tablesOf>;
@@ -86,8 +89,12 @@ export function withStock(base: typeof app): typeof app {
     tables: { ...base.tables, ...tablesOf(base.version), ...ticketTables },
     mutations: { ...mutations, ...ticketMutations },
     constraints: {
-      item: (tx, { after }) => after === undefined || after.shelf === null
-        || tx.item.index('byShelf').get(after.shelf).count() <= SHELF_ITEMS_MAX || reject('shelf-full'),
+      item(tx, { after }) {
+        if (after === undefined || after.shelf === null) return true;
+        const onShelf = tx.item.index('byShelf').get(after.shelf);
+        if (onShelf.count() > SHELF_ITEMS_MAX) return reject('shelf-full');
+        return onShelf.sum('weight') <= SHELF_WEIGHT_MAX || reject('shelf-overloaded');
+      },
     },
   });
   // reason: it has all tables and mutations of `base`.

@@ -1,6 +1,7 @@
 /**
  * Checks the commits of a space against the constraints of app.ts, without the product's code. It
- * looks through all rows for duplicates, orphans and full shelves, and no commit may add one.
+ * looks through all rows for duplicates, orphans and shelves with too many or too heavy items, and
+ * no commit may add one.
  *
  * A product that refused everything would pass that. So each plan for one space is also followed on
  * plain maps, and must have had the outcome and the rows that this predicts.
@@ -8,14 +9,14 @@
 import type { CommitEntry } from '@oxbow/sdk/internal';
 import { canonical, Violation, type Truth } from '../checks/checkers.js';
 import { wishOf } from '../clients/wishes.js';
-import { SHELF_ITEMS_MAX, type Item, type Plan, type Step } from './app.js';
+import { SHELF_ITEMS_MAX, SHELF_WEIGHT_MAX, type Item, type Plan, type Step } from './app.js';
 
 export const HOLDS = 'no commit breaks a constraint';
 export const FAIR = 'an update gets the first of its choices that breaks no constraint';
 export const CLEAN = 'a refused attempt leaves no rows';
 
 const CODES: ReadonlySet<string> = new Set([
-  'not-unique', 'reference-missing', 'still-referenced', 'key-in-use', 'shelf-full', 'mutation-failed',
+  'not-unique', 'reference-missing', 'still-referenced', 'key-in-use', 'shelf-full', 'shelf-overloaded', 'mutation-failed',
 ]);
 
 interface Stock {
@@ -97,17 +98,26 @@ interface Fault {
   readonly codes: readonly string[];
 }
 
+const heldCode = ({ code, isRemoved }: Item): string | null =>
+  (code === null || isRemoved === true ? null : code.replace('é', 'e').toLowerCase());
+
 function faultsIn({ items, shelves }: Stock, isUnique: boolean): Fault[] {
   const all = [...items.values()];
   const faults: Fault[] = [];
-  for (const { id, shelf, code } of all) {
+  for (const item of all) {
+    const { id, shelf } = item;
+    const code = heldCode(item);
     if (shelf !== null && !shelves.has(shelf)) {
       faults.push({ text: `${id} without its shelf ${shelf}`, codes: ['reference-missing', 'still-referenced'] });
     }
     if (shelf !== null && all.filter((other) => other.shelf === shelf).length > SHELF_ITEMS_MAX) {
       faults.push({ text: `${id} on the full shelf ${shelf}`, codes: ['shelf-full'] });
     }
-    for (const twin of all.filter((other) => isUnique && code !== null && other.code === code && other.id > id)) {
+    const load = all.reduce((sum, other) => sum + (other.shelf === shelf ? other.weight ?? 0 : 0), 0);
+    if (shelf !== null && load > SHELF_WEIGHT_MAX) {
+      faults.push({ text: `${id} on the overloaded shelf ${shelf}`, codes: ['shelf-overloaded'] });
+    }
+    for (const twin of all.filter((other) => isUnique && code !== null && heldCode(other) === code && other.id > id)) {
       faults.push({ text: `${id} and ${twin.id} with the code ${code}`, codes: ['not-unique'] });
     }
   }

@@ -7,7 +7,8 @@ import type { Item, Plan, Step, StockTables } from './app.js';
 
 const SHELVES = ['s1', 's2', 's3'];
 const ITEMS = ['i1', 'i2', 'i3', 'i4', 'i5', 'i6', 'i7'];
-const CODES = [1, 2, 3, 4, null];
+const CODES = ['a', 'A', 'b', 'c', 'é', 'E', null];
+const WEIGHTS = [null, 1, 2, 4, 6, 8];
 
 export function drawStock(
   random: Random, replica: SpaceReplica<typeof app>, spaces: readonly string[],
@@ -29,7 +30,8 @@ export function drawStock(
 
 function drawSteps(random: Random, shown: readonly Item[]): Step[] {
   const shelf = random.pick(SHELVES);
-  const item = { id: random.pick(ITEMS), shelf: random.chance(0.2) ? null : shelf, code: random.pick(CODES), note: 0 };
+  const weight = random.pick(WEIGHTS);
+  const item: Item = { id: random.pick(ITEMS), shelf: random.chance(0.2) ? null : shelf, code: random.pick(CODES), note: 0, weight };
   const one = random.pick([...shown, item]);
   const other = random.pick([...shown, item]);
   const edit = (id: string, patch: Partial<Item>): Step => ({ kind: 'edit', id, patch });
@@ -41,6 +43,9 @@ function drawSteps(random: Random, shown: readonly Item[]): Step[] {
     [{ kind: 'put', item }, { kind: 'addShelf', id: shelf }],
     [edit(one.id, { note: random.int(0, 100) })],
     [edit(one.id, { code: item.code })],
+    [edit(one.id, { isRemoved: one.isRemoved !== true })],
+    [edit(one.id, { weight })],
+    [edit(one.id, { weight: other.weight }), edit(other.id, { weight: one.weight })],
     [edit(one.id, { shelf: item.shelf })],
     [edit(one.id, { code: other.code }), edit(other.id, { code: one.code })],
     [{ kind: 'delete', id: one.id }],

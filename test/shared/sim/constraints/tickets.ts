@@ -8,6 +8,7 @@ import { mutation, reject, table, unchecked, type ReadTx, type Tx } from '@oxbow
 import type { SpaceReplica } from '../../../../packages/sdk/src/replica/space/space.js';
 import { Violation, type Truth } from '../checks/checkers.js';
 import type { app } from '../clients/app.js';
+import type { Swarm } from '../swarm.js';
 import type { Random } from '../world/random.js';
 
 export const OWN_ROW = 'an edit of a pending row lands on that row';
@@ -80,9 +81,12 @@ export const ticketMutations = {
   }),
 };
 
-/** Stamps a pending ticket of any open space, issues a new one, or adds to a tally. */
+/**
+ * Stamps a pending ticket of any open space, issues a new one, or adds to a tally. In a run with a
+ * restore it also stamps the newest ticket, whose insert may be committed and then get lost.
+ */
 export function drawTicket(
-  random: Random, replica: SpaceReplica<typeof app>, spaces: readonly string[],
+  random: Random, replica: SpaceReplica<typeof app>, { spaces, restore }: Swarm,
 ): { readonly name: string; readonly args: unknown } {
   const { space: home, layers, ids, nextSeq } = replica.insides.state;
   const to = random.chance(0.7) ? home : random.pick(spaces);
@@ -97,6 +101,11 @@ export function drawTicket(
   const pending = [...there?.overlay.tentative('ticket') ?? []]
     // reason: these are rows of that table.
     .flatMap(({ key, row }) => (row === null || there?.base.row('ticket', key)?.['maker'] === row['maker'] ? [] : row as unknown as Ticket));
+  if (pending.length === 0 && restore !== undefined) {
+    // reason: these are rows of that table.
+    const committed = [...there?.base.rows('ticket') ?? []].map(([, row]) => row as unknown as Ticket);
+    pending.push(...committed.filter(({ id }) => id === `t${committed.length}`));
+  }
   if (pending.length === 0 || random.chance(0.4)) {
     return { name: `issue${suffix}`, args: { wish, isRefused: random.chance(0.15), ...where } };
   }
@@ -106,9 +115,11 @@ export function drawTicket(
 
 const isMisplaced = ({ maker, meant = maker }: Ticket): boolean => meant !== maker;
 
-/** `deeds` counts what the commits have met. */
-export function checkTickets(truth: Truth, space: string, deeds: Record<string, number>): void {
+/** `deeds` counts what the commits have met. The server surely keeps the last `keptCount` ones. */
+export function checkTickets(truth: Truth, space: string, deeds: Record<string, number>, keptCount: number): void {
   const tickets = new Map<string, Ticket>();
+  /** The commit that has made each ticket. */
+  const issued = new Map<string, { readonly csn: number; readonly replica: string }>();
   /** For each tally, the replicas that have written it. A reissued update may be that of a copy. */
   const talliers = new Map<unknown, Set<string>>();
   for (const { csn, id: { replica }, body, outcome, effects } of truth.entries) {
@@ -126,6 +137,7 @@ export function checkTickets(truth: Truth, space: string, deeds: Record<string, 
       // reason: this is a row of that table.
       const ticket = row as unknown as Ticket;
       if (isMisplaced(ticket)) throw new Violation(OWN_ROW, `${space} ${csn} writes ${JSON.stringify(ticket)}`);
+      if (tickets.get(ticket.id)?.maker !== ticket.maker) issued.set(ticket.id, { csn, replica });
       tickets.set(ticket.id, ticket);
     }
     if (!body?.name.startsWith('stamp')) continue;
@@ -136,6 +148,9 @@ export function checkTickets(truth: Truth, space: string, deeds: Record<string, 
     if (result !== 'row-not-inserted' || body.args === null || body.formerly !== undefined) continue;
     // reason: these are the arguments of `stamp`.
     const { id, meant } = body.args as Stamp;
+    const insert = issued.get(id);
+    // If neither the author nor the server has the commit of another replica, it may be a copy's.
+    if (insert !== undefined && insert.replica !== replica && csn - insert.csn > keptCount) continue;
     if (tickets.get(id)?.maker === meant) throw new Violation(NO_FALSE_CONFLICT, `${space} ${csn} for ${id}`);
   }
 }
@@ -148,6 +163,11 @@ export function checkShownTickets(replica: SpaceReplica<typeof app>, client: str
   const stamps = replica.tentative.filter(({ name, edits }) => name === 'stamp' && edits?.every((edit) => edit.space === space));
   // reason: these are the arguments of `stamp`.
   const meants = new Set(stamps.map(({ args }) => (args as Stamp).meant));
+  // Only the server can tell that a restore has lost the committed row of an edit.
+  for (const { name, args, edits } of replica.tentative) {
+    // reason: these are the arguments of `stamp`.
+    if (name === 'stamp' && edits === undefined) meants.delete((args as Stamp).meant);
+  }
   const wrong = shown.find((ticket) => isMisplaced(ticket) && ticket.stampedIn === space && meants.has(ticket.meant ?? 0));
   if (wrong !== undefined) throw new Violation(OWN_ROW_SHOWN, `${client} shows ${JSON.stringify(wrong)} in ${space}`);
 }

@@ -34,6 +34,11 @@ export class OfflineChecks {
     for (const space of this.#setting.swarm.spaces) this.#excuse(space, NEWS_MS);
   }
 
+  /** The space was deleted to make room for the user's work. */
+  evicted(space: string): void {
+    this.#excuse(space, NEWS_MS);
+  }
+
   /** Returns the function to call when `forget` has answered. A tab that crashes never calls it. */
   forgetting(space: string): () => void {
     const before = this.#deletedUntil.get(space) ?? 0;

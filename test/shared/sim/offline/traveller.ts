@@ -46,6 +46,7 @@ export class Traveller implements Part {
     const faults = { ...programs.disk, broken: random.pick([0, 0.02]) };
     const disk = this.disk = new ProfileDisk('trip', world, { random: random.fork('disk'), faults });
     const checks = this.checks = new OfflineChecks(setting, USER, disk);
+    disk.onFreed = (space) => checks.evicted(space);
     const work = this.#work = new WorkChecks(setting, USER, disk);
     const parts = { setting, disk, checks, work, tabs: new MemoryTabs() };
     this.#tabs = TRAVELLER_TABS.slice(0, random.int(1, 3)).map((name) => new TravellerTab(name, parts));

@@ -2,7 +2,7 @@
 import {
   defineApp, mutation, table, unchecked, type AppDefinition, type Row,
 } from '@oxbow/sdk/internal';
-import { z } from 'zod';
+import * as z from 'zod';
 
 /** The number of the release that brings each change. It is also the app's version. */
 export const SINCE = {

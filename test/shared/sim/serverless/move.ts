@@ -11,6 +11,7 @@ import { readExportLine } from '../../../../packages/server/src/space/import/exp
 import { checkEqualRows, checkNoDoubleBooking, canonical, rowsAfter, Truth, Violation } from '../checks/checkers.js';
 import { tentativeRows } from '../checks/oracle.js';
 import type { Customer } from '../checks/service.js';
+import { app } from '../clients/app.js';
 import type { Nearby } from '../clients/nearby.js';
 import { spaceId } from '../clients/open-space.js';
 import { Servers } from '../servers/servers.js';
@@ -123,7 +124,9 @@ export class Move {
     const id = createHash('sha256').update(file).digest('hex');
     for (const { name, outcomesSince, lines, version } of spaces) {
       const give = (step: ImportCommand['step'], from: number, count = 0): void => {
-        const command = { step, id, from, version, outcomesSince, lines: lines.slice(from, from + count), dates: 'text', origin: 'exported' } as const;
+        const command = {
+          step, id, app: app.name, from, version, outcomesSince, lines: lines.slice(from, from + count), dates: 'text', origin: 'exported',
+        } as const;
         const answer = this.#await<object>('the import', (done) => servers.import(spaceId(name), command, done));
         if ('code' in answer) throw new Violation(PROMISE, `${step} of ${name}: ${JSON.stringify(answer)}`);
       };
