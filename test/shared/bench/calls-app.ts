@@ -1,6 +1,6 @@
 /** The app of the benchmark of calls, and what its server needs. */
 import { defineApp, mutation, reject, table } from '@oxbow/sdk/internal';
-import { z } from 'zod';
+import * as z from 'zod';
 
 export const options = { calls: true };
 

@@ -46,6 +46,7 @@ import { measureVisits } from './visits.js';
 
 interface Flags extends ClientFlags {
   readonly before?: string | undefined;
+  readonly firefox?: boolean | undefined;
   readonly profile?: string | undefined;
   readonly quick?: boolean | undefined;
   readonly trace?: string | undefined;
@@ -118,6 +119,7 @@ const { values, positionals } = parseArgs({
     peers: { type: 'string' },
     metrics: { type: 'string' },
     before: { type: 'string' },
+    firefox: { type: 'boolean' },
     profile: { type: 'string' },
     runs: { type: 'string' },
     trace: { type: 'string' },
@@ -129,7 +131,7 @@ const { values, positionals } = parseArgs({
 });
 const name = positionals[0] ?? '';
 const bench = benches[name];
-if (bench === undefined || values.help) {
+if (bench === undefined || values.help || (values.firefox && values['write-docs'])) {
   console.error(`usage: npm run bench -- NAME [--json]
 names: ${Object.keys(benches).join(', ')}
 commit runs ${Object.keys(partsOfCommit).join(', ')}. These, access, bytes, peers, processes, transactions and types also take:
@@ -143,6 +145,8 @@ end-to-end takes both, too, and:
 large and start take both, too, and:
   --peers a,b      some of oxbow, dexie and replicache
   --before COMMIT  also measure the SDK of this commit
+start also takes:
+  --firefox        run in Firefox, without --write-docs
 costs takes both, too, and:
   --before COMMIT  also measure the SDK of this commit
 import takes both, too, and:

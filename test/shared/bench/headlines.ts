@@ -42,7 +42,7 @@ const HEADLINES: readonly Headline[] = [
   { what: 'time to open 10,000 stored rows', section: BROWSER, row: 'Cold open, all 10,000', others: ['Replicache', 'Dexie'], isInReadme: true },
   { what: 'time to open one day out of 50,000 rows', section: BROWSER, row: 'Cold open, one day', others: ['Replicache', 'Dexie'], isInReadme: true },
   { what: 'time to start an app with 20 tables and 50,000 rows', section: 'Starting an app with 20 tables', row: 'a cold start', others: ['Replicache', 'Dexie'], isInReadme: true },
-  { what: 'time to open a space with 100,000 rows', section: 'A large space', table: 'elapsed time, ms', row: 'cold open', others: ['Replicache', 'Dexie'], runs: { Replicache: [2.6], Dexie: [9] }, isInReadme: true },
+  { what: 'time to open a space with 100,000 rows', section: 'A large space', table: 'elapsed time, ms', row: 'cold open', others: ['Replicache', 'Dexie'], runs: { Replicache: [7.8], Dexie: [28.2] }, isInReadme: true },
   { what: 'time to reapply offline changes (rebase)', section: BROWSER, row: 'Rebase in the same page', others: ['Replicache', 'Yjs (y-indexeddb)'], runs: { 'Yjs (y-indexeddb)': [1.9, 3.3] }, isInReadme: true },
   { what: 'weight of a first page', section: BROWSER, row: 'Weight of a first page', others: ['Replicache', 'RxDB (Dexie)'], isExact: true },
   { what: 'processor time per commit, 1 writer', row: '1 writer: processor', ...ETCD },

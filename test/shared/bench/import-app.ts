@@ -1,6 +1,6 @@
 /** The app whose rows the benchmark of the import brings: with a schema, and with constraints. */
 import { defineApp, table } from '@oxbow/sdk/internal';
-import { z } from 'zod';
+import * as z from 'zod';
 
 const Task = z.object({
   id: z.string(), list: z.string(), number: z.number(), title: z.string(), isDone: z.boolean().default(false),

@@ -16,7 +16,7 @@ import { sdkOf } from './earlier-sdk.js';
 import { CountingProxy } from './end-to-end/counting-proxy.js';
 import { app } from './large/app.js';
 import { REPEATS, type Chunk, type Step } from './large/page.js';
-import { commentOf, issueId, issueOf, pick, prose } from './large/tracker.js';
+import { commentOf, issueId, issueOf, listOf, newestOf, renamedIssues, renamesOf } from './large/tracker.js';
 import { scratch, withServer } from './own-server.js';
 import { median } from './statistics.js';
 
@@ -29,12 +29,16 @@ const MISSED_COMMITS = 5_000;
 const STARTS = 5;
 /** Chromium's developer tools slow the processor down this much for a mid-range phone. */
 const PHONE_SLOWDOWN = 4;
-const COMPARED = ['load_cpu_ms', 'loaded_mb', 'open_cpu_ms', 'list_cpu_ms', 'lookups_ms', 'repeated_cpu_ms', 'tab_ms'];
+const COMPARED = [
+  'load_ms', 'load_cpu_ms', 'loaded_mb', 'edit_ms', 'edit_cpu_ms',
+  'open_ms', 'open_cpu_ms', 'list_cpu_ms', 'lookups_ms', 'repeated_cpu_ms', 'tab_ms',
+  'catch_up_cpu_ms', 'aged_open_ms', 'aged_open_cpu_ms', 'aged_list_cpu_ms',
+];
 
 interface Options {
   readonly isQuick: boolean;
   readonly peers?: string | undefined;
-  /** A commit whose SDK is measured too, with the same server. */
+  /** A commit whose SDK is measured too, with this checkout's server. */
   readonly before?: string | undefined;
 }
 type Figures = Record<string, number>;
@@ -47,7 +51,6 @@ export async function measureLarge({ isQuick, peers, before }: Options): Promise
   const sessions = await Sessions.start(scratch);
   const rivals = RIVALS.filter((name) => chosen.includes(name));
   if (rivals.length > 0) serveRows(sessions, count);
-  const expected = expectedOf(count);
   const figures: Figures = {};
   const samples: Record<string, number[]> = {};
   const sample = (figure: string, value: number): void => {
@@ -56,8 +59,13 @@ export async function measureLarge({ isQuick, peers, before }: Options): Promise
     figures[figure] = median(values);
   };
 
+  // The libraries take turns after each visit, because a machine's speed drifts within minutes.
+  let lastTurn: Promise<unknown> = Promise.resolve();
+  const inTurn = (task: () => Promise<void>): Promise<void> => (lastTurn = lastTurn.then(task)).then(() => undefined);
+
   const measure = (name: string, script: string, serverUrl = ''): Promise<void> => sessions.inProfile(async (profile) => {
     sessions.serve(name, script);
+    let expected = expectedOf(count, 0);
     const proxy = name === 'oxbow' ? await CountingProxy.to(serverUrl) : undefined;
     const run = async (page: Page, step: Step) => {
       const done = await page.evaluate(([which, url]) => window.runStep(which, url), [step, proxy?.url ?? serverUrl] as const);
@@ -77,16 +85,27 @@ export async function measureLarge({ isQuick, peers, before }: Options): Promise
     const start = async (page: Page, device = ''): Promise<void> => {
       for (const step of ['open', 'list', 'issues', 'lookups'] as const) await note(page, device + step, step);
     };
+    const visit = (task: (page: Page) => Promise<void>): Promise<void> => inTurn(() => sessions.inBrowser(profile, name, task));
 
-    await sessions.inBrowser(profile, name, async (page) => {
+    // Two builds differ too little for a single first load to show it.
+    for (let n = 1; n < STARTS && before !== undefined && serverUrl !== ''; n++) {
+      await inTurn(() => sessions.inProfile((spare) => sessions.inBrowser(spare, name, async (page) => {
+        await run(page, 'open');
+        await note(page, 'load', 'sync', 'rest');
+        await note(page, 'edit', 'edit');
+      })));
+    }
+    await proxy?.cut();
+    proxy?.resume();
+    await visit(async (page) => {
       await run(page, 'open');
       await note(page, 'load', 'sync', 'rest');
       figures[`${name}.loaded_mb`] = await heapMb(page);
       await run(page, 'close');
     });
-    for (let n = 1; n < STARTS; n++) await sessions.inBrowser(profile, name, start);
+    for (let n = 1; n < STARTS; n++) await visit(start);
     for (const device of ['', 'phone_']) {
-      await sessions.inBrowser(profile, name, async (page) => {
+      await visit(async (page) => {
         if (device === 'phone_') {
           await throttle(page);
           await start(page, device);
@@ -98,36 +117,51 @@ export async function measureLarge({ isQuick, peers, before }: Options): Promise
         await run(second, 'list');
       });
     }
-    await sessions.inBrowser(profile, name, async (page) => {
+    await visit(async (page) => {
       await start(page);
       // An index counts as often used after a few hundred lookups.
       for (let n = 0; n < 5; n++) await run(page, 'lookups');
       await run(page, 'rest');
       await note(page, 'repeated', 'repeated');
       figures[`${name}.used_mb`] = await heapMb(page);
+      if (proxy !== undefined) {
+        figures[`${name}.load_mb`] = await proxy.cut() / 1e6;
+        proxy.resume();
+      }
+      if (serverUrl !== '') await asTeammate(serverUrl, (space) => work(space, count));
+      await note(page, 'catch_up', 'catchUp');
+      const { writtenBytes } = await run(page, 'rest');
+      await run(page, 'close');
       if (proxy === undefined) return;
-      figures[`${name}.load_mb`] = await proxy.cut() / 1e6;
-      proxy.resume();
-      await asTeammate(serverUrl, (space) => work(space, count));
-      await note(page, 'catch_up', 'sync');
-      figures[`${name}.catch_up_written_mb`] = (await run(page, 'rest')).writtenBytes / 1e6;
+      figures[`${name}.catch_up_written_mb`] = writtenBytes / 1e6;
       figures[`${name}.catch_up_mb`] = await proxy.cut() / 1e6;
     });
+    expected = expectedOf(count, MISSED_COMMITS);
+    for (let n = 0; n < STARTS; n++) {
+      await visit(async (page) => {
+        for (const step of ['open', 'list'] as const) await note(page, `aged_${step}`, step);
+      });
+    }
+  });
+
+  // Each SDK gets a server of its own, because a measurement changes the rows.
+  const measureOxbow = (commit?: string): Promise<void> => withServer(new URL('large/app.ts', import.meta.url), async ({ url, folder }) => {
+    const script = await scriptOf('oxbow', root, commit ? [sdkOf(commit, join(folder, 'before'))] : []);
+    await inTurn(() => asTeammate(url, async (space) => {
+      for (let from = 0; from < count; from += CHUNK) await space.mutate.fill({ from, to: from + CHUNK }).until('committed');
+    }));
+    await measure(commit ? 'before' : 'oxbow', script, url);
   });
 
   try {
-    for (const name of rivals) {
-      await measure(name, await scriptOf(name, fetchedPackages(join(scratch, name), { [name]: versionOf(name) })));
-    }
+    const scripts = await Promise.all(rivals.map(async (name) =>
+      ({ name, script: await scriptOf(name, fetchedPackages(join(scratch, name), { [name]: versionOf(name) })) })));
+    const commits = before ? [before, undefined] : [undefined];
+    await Promise.all([
+      ...chosen.includes('oxbow') ? commits.map((commit) => measureOxbow(commit)) : [],
+      ...scripts.map(({ name, script }) => measure(name, script)),
+    ]);
     if (!chosen.includes('oxbow')) return figures;
-    await withServer(new URL('large/app.ts', import.meta.url), async ({ url, folder }) => {
-      const earlier = before && await scriptOf('oxbow', root, [sdkOf(before, join(folder, 'before'))]);
-      await asTeammate(url, async (space) => {
-        for (let from = 0; from < count; from += CHUNK) await space.mutate.fill({ from, to: from + CHUNK }).until('committed');
-      });
-      if (earlier) await measure('before', earlier, url);
-      await measure('oxbow', await scriptOf('oxbow', root), url);
-    });
     for (const figure of before ? COMPARED : []) {
       figures[`oxbow_to_before.${figure}`] = (figures[`oxbow.${figure}`] ?? NaN) / (figures[`before.${figure}`] ?? NaN);
     }
@@ -150,14 +184,17 @@ function serveRows(sessions: Sessions, count: number): void {
     const chunk: Chunk = { issues: issues.slice(from, to), comments: comments.slice(from, to), isLast: to >= count };
     sessions.serve(`rows-${from / CHUNK}`, JSON.stringify(chunk));
   }
+  const added = Array.from({ length: MISSED_COMMITS / 2 }, (_, n) => commentOf(count + n));
+  const later: Chunk = { issues: renamedIssues(count, MISSED_COMMITS), comments: added, isLast: true };
+  sessions.serve('rows-later', JSON.stringify(later));
 }
 
-/** What the steps must find. */
-function expectedOf(count: number): Partial<Record<Step, string>> {
+/** What the steps must find, so many commits after the first load. */
+function expectedOf(count: number, commits: number): Partial<Record<Step, string>> {
   // An issue was last modified before the thousandth one after it was created.
   const issues = Array.from({ length: 2_000 }, (_, n) => issueOf(count - 1 - n));
   return {
-    list: issues.sort((a, b) => b.modified - a.modified).slice(0, 50).map(({ id }) => id).join(),
+    list: listOf(newestOf([...issues, ...renamedIssues(count, commits)])),
     issues: [4, 8, 12, 16, 20].flatMap((n) => [issueId(n), ...[0, 1, 2, 3].map((nth) => commentOf(n + nth).id)]).join(),
     lookups: Array.from({ length: 50 }, (_, n) => (n % 4 === 0 ? 4 : 0)).join(),
   };
@@ -173,9 +210,9 @@ async function asTeammate(url: string, use: (space: Space<typeof app>) => Promis
 
 /** The team adds comments, and renames some of the newest 1,000 issues. */
 async function work({ mutate }: Space<typeof app>, count: number): Promise<void> {
-  await Promise.all(Array.from({ length: MISSED_COMMITS }, (_, n) => (n % 2 === 0
-    ? mutate.say(commentOf(count + n))
-    : mutate.rename({ id: issueId(count - 1 - pick(n, 1_000)), title: prose(n, 8) })).until('committed')));
+  const receipts = renamesOf(count, MISSED_COMMITS).flatMap((rename, n) =>
+    [mutate.say(commentOf(count + n)), mutate.rename(rename)]);
+  await Promise.all(receipts.map((receipt) => receipt.until('committed')));
 }
 
 /** The processor time of each task of the page's main thread, in ms. */

@@ -6,10 +6,10 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { memory, openReplica, server, type LiveQuery, type ReadTx, type Space } from '@oxbow/sdk/node';
 import { spaceCollection } from '@oxbow/sdk/tanstack';
-import {
-  BTreeIndex, count, createCollection, createLiveQueryCollection, eq, type Collection, type CollectionConfig,
-} from '@tanstack/db';
+import { BTreeIndex, createCollection, createLiveQueryCollection, eq, type Collection } from '@tanstack/db';
 import { app, type Issue, type Named } from './lists-app.js';
+import { alone } from './lists-tanstack.js';
+import { measureTotals } from './lists-totals.js';
 import { withServer } from './own-server.js';
 import { heapBytes, ownMs } from './processor-time.js';
 import { median } from './statistics.js';
@@ -80,26 +80,17 @@ export function measureLists({ isQuick }: { readonly isQuick: boolean }): Promis
       tx.issue.index('byStatus').get('open').reverse().limit(50).all().map((issue) => joined(tx, issue))));
     await measure('scan', () => live(space, (tx) => tx.issue.all().filter(({ status }) => status === 'open')
       .sort((a, b) => b.modified - a.modified).slice(0, 50).map((issue) => joined(tx, issue))));
-    await measure('scan_count', () => {
-      const query = space.live((tx) => {
-        const counts: Record<string, number> = {};
-        for (const { project } of tx.issue.scan()) counts[project] = (counts[project] ?? 0) + 1;
-        return counts;
-      });
-      query.subscribe(() => undefined);
-      return { change, close: () => query.close() };
-    }, ['shown']);
 
     let write = (_: Issue): void => undefined;
     const sources: Record<string, readonly [(table: TableName) => object, Shown['change']]> = {
-      tanstack: [(table) => alone(rows[table], (its) => table === 'issue' && (write = its)), (row) => write(row)],
+      tanstack: [(table) => alone<Issue>(rows[table], (its) => table === 'issue' && (write = its)), (row) => write(row)],
       query: [(table) => spaceCollection({ space, query: (tx): readonly { id: string }[] => tx[table].all(), getKey: ({ id }) => id }), change],
       table: [(table) => spaceCollection({ space, table }), change],
     };
     for (const [name, [configOf, its]] of Object.entries(sources)) {
-      await measure(name, () => inTanStack(configOf, its, false));
-      await measure(`${name}_count`, () => inTanStack(configOf, its, true), ['shown']);
+      await measure(name, () => inTanStack(configOf, its));
     }
+    Object.assign(figures, await measureTotals(replica, isQuick));
     await replica.close({ discard: true });
     return figures;
   });
@@ -113,39 +104,18 @@ function live(space: Space<typeof app>, list: (tx: Tx) => readonly { issue: Issu
   return { change: (row) => space.mutate.put([row]), issues: () => query.get().map(({ issue }) => issue), close: () => query.close() };
 }
 
-/** A collection that is filled directly. `opened` gets a function that changes a row. */
-const alone = (rows: readonly { id: string }[], opened: (write: (row: Issue) => void) => unknown): CollectionConfig<{ id: string }, string> => ({
-  getKey: ({ id }) => id,
-  sync: {
-    rowUpdateMode: 'full',
-    sync: ({ begin, write, commit, markReady }) => {
-      const writeAll = (type: 'insert' | 'update', values: readonly { id: string }[]): void => {
-        begin();
-        for (const value of values) write({ type, value });
-        commit();
-      };
-      writeAll('insert', rows);
-      markReady();
-      opened((row) => writeAll('update', [row]));
-    },
-  },
-});
-
-async function inTanStack(configOf: (table: TableName) => object, change: Shown['change'], isCount: boolean): Promise<Shown> {
+async function inTanStack(configOf: (table: TableName) => object, change: Shown['change']): Promise<Shown> {
   const collection = <R extends object>(table: TableName): Collection<R, string> =>
     createCollection({ ...configOf(table), autoIndex: 'eager', defaultIndexType: BTreeIndex } as never) as unknown as Collection<R, string>;
   const [issues, people, projects] = [collection<Issue>('issue'), collection<Named>('person'), collection<Named>('project')];
-  const counts = (): Collection => createLiveQueryCollection((q) => q.from({ issue: issues }).groupBy(({ issue }) => issue.project)
-    .select(({ issue }) => ({ project: issue.project, issues: count(issue.id) }))) as unknown as Collection;
-  const list = (): Collection => createLiveQueryCollection((q) => q.from({ issue: issues }).where(({ issue }) => eq(issue.status, 'open'))
+  const query = createLiveQueryCollection((q) => q.from({ issue: issues }).where(({ issue }) => eq(issue.status, 'open'))
     .leftJoin({ person: people }, ({ issue, person }) => eq(issue.assignee, person.id))
     .leftJoin({ project: projects }, ({ issue, project }) => eq(issue.project, project.id))
     .orderBy(({ issue }) => issue.modified, 'desc').limit(50)) as unknown as Collection;
-  const query = isCount ? counts() : list();
   await query.preload();
   const subscription = query.subscribeChanges(() => undefined);
   return {
-    change, ...(!isCount && { issues: () => query.toArray.map((row) => row['issue'] as Issue) }),
+    change, issues: () => query.toArray.map((row) => row['issue'] as Issue),
     close: async () => {
       subscription.unsubscribe();
       for (const one of [query, issues, people, projects]) await one.cleanup();

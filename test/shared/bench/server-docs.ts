@@ -51,6 +51,9 @@ const meanwhile = (title: string, work: string): [string, ...Cell[]] =>
 const ofList = (title: string, way: string): [string, ...Cell[]] =>
   [title, ...['first_ms', 'shown_ms', 'enters_ms', 'other_ms', 'mib'].map((figure) => `${way}.${figure}`)];
 
+const ofTotals = (title: string, way: string): [string, ...Cell[]] =>
+  [title, ...['first_ms', 'change_ms'].map((figure) => `totals.${way}.${figure}`)];
+
 const ofText = (title: string, oxbow: string, yjs = ''): [string, ...Cell[]] =>
   [title, `oxbow.${oxbow}`, `yjs.${yjs}`, [`oxbow.${oxbow}`, `yjs.${yjs}`]];
 
@@ -85,6 +88,8 @@ export const TABLES = {
     ['elapsed time, ms', 'Oxbow', 'Dexie', 'Replicache'],
     ...LARGE_STEPS.map(([title, step]) => ofLarge(title, `${step}_ms`)),
     ofLarge('counting them again later', 'repeated_ms'),
+    ofLarge('a cold open, 5,000 commits after the first load', 'aged_open_ms'),
+    ofLarge('then the same 50 issues', 'aged_list_ms'),
   ], [
     ['elapsed time when throttled like a phone, ms', 'Oxbow', 'Dexie', 'Replicache'],
     ...LARGE_STEPS.slice(1).map(([title, step]) => ofLarge(title, `phone_${step}_ms`)),
@@ -187,8 +192,13 @@ export const TABLES = {
     ofList('TanStack DB on `spaceCollection` with `table`', 'table'),
     ofList('TanStack DB on `spaceCollection` with `query`', 'query'),
   ], [
-    ['a count by project over all rows', 'a live query', 'TanStack DB alone', 'with `table`', 'with `query`'],
-    ['one change, ms', ...['scan', 'tanstack', 'table', 'query'].map((way) => `${way}_count.shown_ms`)],
+    ['totals by project, processor time, ms', 'first result', 'one change'],
+    ofTotals('Oxbow, `groups`, `count` and `sum`', 'index'),
+    ofTotals('TanStack DB alone', 'tanstack'),
+    ofTotals('Oxbow, rendered by React', 'index_react'),
+    ofTotals('TanStack DB alone, rendered by React', 'tanstack_react'),
+    ofTotals('Oxbow, a loop over all rows', 'loop'),
+    ofTotals('TanStack DB on `spaceCollection` with `table`', 'table'),
   ]],
   'fast-changes': [[
     ['reconnecting', 'few', 'many', 'ratio'],

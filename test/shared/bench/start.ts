@@ -7,18 +7,19 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { memory, openReplica, server, type Space } from '@oxbow/sdk/node';
 import type { Plugin } from 'esbuild';
-import type { Page } from 'playwright-core';
 import { fetchedPackages } from '../../product/install/fetched-packages.js';
 import { pageScript } from './client/bundles.js';
 import { versionOf } from './client/fetched-peers.js';
 import { Sessions } from './client/sessions.js';
 import { sdkOf } from './earlier-sdk.js';
-import { throttle } from './large.js';
 import type { Step } from './large/page.js';
-import { issueId, issueOf, pick, prose } from './large/tracker.js';
+import { issueOf, newestOf, renamedIssues, renamesOf } from './large/tracker.js';
 import { scratch, withServer } from './own-server.js';
 import { app } from './start/app.js';
-import { ISSUES, LISTED_ISSUES, LISTED_NOTICES, noticeOf, NOTICES, screenOf, SIZES, USER } from './start/rows.js';
+import { inChromium, inFirefox, type Run, type Visit } from './start/browsers.js';
+import {
+  FIRST_ADDED, ISSUES, LATER_COMMITS, LISTED_NOTICES, noticeOf, NOTICES, screenOf, SIZES, USER,
+} from './start/rows.js';
 import { median } from './statistics.js';
 
 type Figures = Record<string, number>;
@@ -28,6 +29,8 @@ interface Options {
   readonly peers?: string | undefined;
   /** A commit whose SDK is measured too, with the same server. */
   readonly before?: string | undefined;
+  /** Runs in Firefox instead of Chromium. */
+  readonly firefox?: boolean | undefined;
   /** Compares one space with two, instead of Oxbow with other libraries. */
   readonly isSplit?: boolean;
 }
@@ -36,17 +39,16 @@ const root = fileURLToPath(new URL('../../../', import.meta.url));
 const RIVALS = ['dexie', 'replicache'];
 const STARTS = 5;
 const CHUNK = 500;
-const LATER_COMMITS = 3_500;
 
 export async function measureStart(
-  { isQuick, peers, before, isSplit = false }: Options,
+  { isQuick, peers, before, firefox, isSplit = false }: Options,
 ): Promise<Figures> {
   const chosen = isSplit ? ['oxbow'] : peers?.split(',') ?? ['oxbow', ...RIVALS];
   const unknown = chosen.find((name) => name !== 'oxbow' && !RIVALS.includes(name));
   if (unknown !== undefined) throw new Error(`--peers takes oxbow, ${RIVALS.join(' and ')}, not ${unknown}`);
   const sessions = await Sessions.start(scratch);
   const samples: Record<string, number[]> = {};
-  const expected = expectedScreen();
+  let expected = expectedScreen(0);
 
   await withServer(new URL('start/app.ts', import.meta.url), async ({ url, folder }) => {
     const profiles = new Map<string, string>();
@@ -60,41 +62,38 @@ export async function measureStart(
     if (isSplit) await add('split', 'split', root);
     if (before !== undefined) await add('before', 'oxbow', root, [sdkOf(before, join(folder, 'before'))]);
 
-    const run = (page: Page, step: Step) => page.evaluate(([which, to]) => window.runStep(which, to), [step, url] as const);
-    const start = async (page: Page, figure: string): Promise<void> => {
-      const { result, ms } = await run(page, 'open');
+    const inBrowser = (firefox ? inFirefox : inChromium)(sessions, url);
+    const start = async (run: Run, figure: string): Promise<void> => {
+      const { result, ms } = await run('open');
       if (result !== expected) throw new Error(`The first screen of ${figure} is wrong: ${String(result)}`);
       (samples[figure] ??= []).push(ms);
     };
-    const inEach = async (times: number, task: (page: Page, name: string) => Promise<void>): Promise<void> => {
+    const inEach = async (times: number, task: (visit: Visit, name: string) => Promise<void>): Promise<void> => {
       for (let n = 0; n < times; n++) {
-        for (const [name, profile] of profiles) await sessions.inBrowser(profile, name, (page) => task(page, name));
+        for (const [name, profile] of profiles) await inBrowser(profile, name, (visit) => task(visit, name));
       }
     };
-    const sync = async (page: Page): Promise<void> => {
-      for (const step of ['open', 'sync', 'rest', 'close'] as const) await run(page, step);
-    };
+    const receive = (how: Step) => inEach(1, async ({ run }) => {
+      for (const step of ['open', how, 'rest', 'close'] as const) await run(step);
+    });
     const starts = isQuick ? 1 : STARTS;
 
     for (const space of isSplit ? ['team', 'lists', 'texts'] : ['team']) await asTeammate(url, space, fill);
-    await inEach(1, sync);
-    await inEach(starts, async (page, name) => {
-      await start(page, `${name}.start_ms`);
-      const second = await page.context().newPage();
-      await second.goto(page.url());
-      await start(second, `${name}.tab_ms`);
+    await receive('sync');
+    await inEach(starts, async ({ run, secondTab }, name) => {
+      await start(run, `${name}.start_ms`);
+      await start(await secondTab(), `${name}.tab_ms`);
     });
-    await inEach(Math.ceil(starts / 2), async (page, name) => {
-      await throttle(page);
-      await start(page, `${name}.phone_ms`);
+    await inEach(firefox ? 0 : Math.ceil(starts / 2), async ({ run, throttle }, name) => {
+      await throttle?.();
+      await start(run, `${name}.phone_ms`);
     });
 
     if (isSplit) return;
-    // The other libraries keep no log of commits, and have no server here.
-    for (const name of RIVALS) profiles.delete(name);
     await asTeammate(url, 'team', work);
-    await inEach(1, sync);
-    await inEach(starts, (page, name) => start(page, `${name}.aged_ms`));
+    await receive('catchUp');
+    expected = expectedScreen(LATER_COMMITS);
+    await inEach(starts, ({ run }, name) => start(run, `${name}.aged_ms`));
   }).finally(() => sessions.stop());
 
   const figures = Object.fromEntries(Object.entries(samples).map(([figure, values]) => [figure, median(values)]));
@@ -104,10 +103,11 @@ export async function measureStart(
   return figures;
 }
 
-function expectedScreen(): string {
-  const issues = Array.from({ length: ISSUES }, (_, n) => issueOf(n)).sort((a, b) => b.modified - a.modified);
+/** The first screen, so many commits after the first load. */
+function expectedScreen(commits: number): string {
+  const issues = [...Array.from({ length: ISSUES }, (_, n) => issueOf(n)), ...renamedIssues(ISSUES, commits)];
   const notices = Array.from({ length: NOTICES }, (_, n) => noticeOf(n)).filter(({ user }) => user === USER).reverse();
-  return screenOf(issues.slice(0, LISTED_ISSUES), notices.slice(0, LISTED_NOTICES));
+  return screenOf(newestOf(issues), notices.slice(0, LISTED_NOTICES));
 }
 
 async function asTeammate(
@@ -130,7 +130,7 @@ async function fill({ mutate }: Space<typeof app>): Promise<void> {
 
 /** The team adds rows to the largest table, and renames some of the newest 1,000 issues. */
 async function work({ mutate }: Space<typeof app>): Promise<void> {
-  await Promise.all(Array.from({ length: LATER_COMMITS }, (_, n) => (n % 2 === 0
-    ? mutate.fill({ name: 'child0', from: 500_000 + n, to: 500_001 + n })
-    : mutate.rename({ id: issueId(ISSUES - 1 - pick(n, 1_000)), title: prose(n, 8) })).until('decided')));
+  const receipts = renamesOf(ISSUES, LATER_COMMITS).flatMap((rename, n) =>
+    [mutate.fill({ name: 'child0', from: FIRST_ADDED + n, to: FIRST_ADDED + n + 1 }), mutate.rename(rename)]);
+  await Promise.all(receipts.map((receipt) => receipt.until('decided')));
 }

@@ -9,13 +9,13 @@ import { Bundles, pageScript, weightsOf } from './bundles.js';
 const MODULES = fileURLToPath(new URL('../../../../node_modules', import.meta.url));
 
 test('a first page stays within its size limit', async () => {
-  const weights = await new Bundles(MODULES).weights('oxbow');
+  const withoutTabs = "export { defineApp, indexedDb, mutation, openReplica, server, table } from '@oxbow/sdk';";
+  const weights = await weightsOf(withoutTabs, MODULES);
   expect(weights.gzip_kib).toBeLessThanOrEqual(limits['a first page']);
 });
 
 test("the README's example stays within its size limit", async () => {
-  const example = "export { defineApp, defineClient, mutation, table } from '@oxbow/sdk';";
-  const weights = await weightsOf(example, MODULES);
+  const weights = await new Bundles(MODULES).weights('oxbow');
   expect(weights.gzip_kib).toBeLessThanOrEqual(limits["the README's example"]);
 });
 

@@ -14,11 +14,11 @@ const here = fileURLToPath(new URL('.', import.meta.url));
 
 /**
  * The fewest imports with which an app can write and store data, and show live queries. Sync is
- * included if it is part of the package.
+ * included if it is part of the package. Oxbow's are those of the README's example, with tabs.
  */
 export const LEAST: Readonly<Partial<Record<PeerName, string>>> = {
-  oxbow: `import { defineApp, indexedDb, mutation, openReplica, server, table } from '@oxbow/sdk';
-    globalThis.used = [defineApp, indexedDb, mutation, openReplica, server, table];`,
+  oxbow: `import { defineApp, defineClient, mutation, table } from '@oxbow/sdk';
+    globalThis.used = [defineApp, defineClient, mutation, table];`,
   replicache: `import { Replicache } from 'replicache'; globalThis.used = [Replicache];`,
   rxdb: `import { createRxDatabase } from 'rxdb/plugins/core';
     import { getRxStorageDexie } from 'rxdb/plugins/storage-dexie';

@@ -10,12 +10,14 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { chromium, type Page } from 'playwright-core';
 import { findBrowsers } from '../../../../scripts/browsers.mjs';
+import { backendFlag, backendsIn } from '../../../product/e2e/backends.js';
 import type { PeerName } from './metrics.js';
 
 const FLAGS = [
   '--headless', '--no-sandbox', '--disable-gpu', '--disable-quic', '--no-first-run',
   '--disable-background-networking', '--disable-component-update', '--disable-sync',
   '--js-flags=--expose-gc', '--enable-blink-features=ForceEagerMeasureMemory',
+  backendFlag('SQLite'),
 ];
 /**
  * With these headers, a page is cross-origin isolated. Its clock is then accurate to 5 µs, and it
@@ -74,6 +76,16 @@ export class Sessions {
     this.#scripts.set(peer, script);
   }
 
+  /** The address of a library's page, for a browser that this class has not started. */
+  urlOf(peer: string): string {
+    return `http://127.0.0.1:${this.#port}/${peer}`;
+  }
+
+  get #port(): number {
+    // reason: a TCP server that listens has an address with a port.
+    return (this.#server.address() as AddressInfo).port;
+  }
+
   /**
    * Runs `task` with a new profile, and deletes the profile afterwards. `original`: the profile
    * begins as a copy of this one.
@@ -82,7 +94,9 @@ export class Sessions {
     const profile = mkdtempSync(join(this.#scratch, 'profile-'));
     try {
       if (original !== undefined) cpSync(original, profile, { recursive: true });
-      return await task(profile);
+      const result = await task(profile);
+      mustUseSqlite(profile);
+      return result;
     } finally {
       rmSync(profile, { recursive: true, force: true });
     }
@@ -90,11 +104,11 @@ export class Sessions {
 
   /**
    * Returns the folder of the seed, and fills it if necessary. It stays for later runs, until the
-   * script of the library or the browser changes.
+   * script of the library, the browser or its flags change.
    */
   async seeded(peer: PeerName, seed: Seed): Promise<string> {
     const folder = join(this.#scratch, 'seeds', `${peer}-${seed.name}`);
-    const hash = createHash('sha256').update(`${this.version}\n${this.#scripts.get(peer)}`);
+    const hash = createHash('sha256').update(`${this.version}\n${FLAGS.join()}\n${this.#scripts.get(peer)}`);
     const kept = join(folder, hash.digest('hex').slice(0, 16));
     if (existsSync(kept)) return kept;
     console.error(`seeding ${peer}-${seed.name}…`);
@@ -102,6 +116,7 @@ export class Sessions {
     mkdirSync(folder, { recursive: true });
     await this.inProfile(async (profile) => {
       await seed.fill((task) => this.inBrowser(profile, peer, task));
+      mustUseSqlite(profile);
       const { check } = seed;
       if (check !== undefined) await this.inProfile((copy) => this.inBrowser(copy, peer, check), profile);
       renameSync(profile, kept);
@@ -116,13 +131,11 @@ export class Sessions {
   async inBrowser<T>(
     profile: string, peer: string, task: (page: Page) => Promise<T>,
   ): Promise<T> {
-    // reason: a TCP server that listens has an address with a port.
-    const { port } = this.#server.address() as AddressInfo;
     const browser = await chromium.launchPersistentContext(profile, {
       executablePath: this.executable,
       // Playwright would only close this browser, and the benchmark would go on with the next one.
       handleSIGTERM: false,
-      args: [...FLAGS, `--host-resolver-rules=MAP ${HOST} 127.0.0.1:${port}`],
+      args: [...FLAGS, `--host-resolver-rules=MAP ${HOST} 127.0.0.1:${this.#port}`],
     });
     try {
       const page = await browser.newPage();
@@ -139,6 +152,11 @@ export class Sessions {
     this.#server.closeAllConnections();
     await new Promise((resolve) => this.#server.close(resolve));
   }
+}
+
+function mustUseSqlite(profile: string): void {
+  if (!backendsIn(profile).includes('LevelDB')) return;
+  throw new Error('This Chromium keeps IndexedDB in LevelDB, unlike Chrome. Set OXBOW_CHROMIUM to version 156 or newer.');
 }
 
 /** Returns the size of the IndexedDB folder in a profile whose browser was closed. */

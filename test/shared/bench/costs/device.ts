@@ -1,6 +1,6 @@
 /**
  * The work of costs.ts, in one process and only through the public API, so that it also runs with
- * an earlier SDK. It prints the processor time of the main thread for each kind of work.
+ * an earlier SDK. It answers the name of a kind of work with the main thread's processor time.
  */
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { defineApp, memory, mutation, openReplica, table, unchecked, type Space } from '@oxbow/sdk';
@@ -14,12 +14,11 @@ import { median } from '../statistics.js';
 type Task = { id: string; parent: string; isDone: boolean };
 type Order = ReturnType<typeof orderOf>;
 
-const isQuick = process.argv.includes('--quick');
 const ORDERS = 5_000;
 const EVENTS = 2_000;
 const PENDING = 1_000;
-/** As many runs before these are not counted, because the engine is still compiling. */
-const RUNS = isQuick ? 1 : 3;
+/** As many scans before these are not counted, because the first ones freeze the rows. */
+const SCANS = 3;
 
 const list = <T>(length: number, of: (n: number) => T): T[] => Array.from({ length }, (_, n) => of(n));
 
@@ -73,6 +72,12 @@ async function timed(work: () => unknown): Promise<number> {
 /** A device saves what it has received only after a timer. The wait costs no processor time. */
 const untilReceivedIsSaved = (): Promise<void> => sleep(3 * limits.receivedSaveMs);
 
+/**
+ * An app keeps its replica. If ours were collected, V8 would discard the optimized code that refers
+ * to it, and every run would measure how long compiling that again takes.
+ */
+const keptAlive: unknown[] = [];
+
 /** Runs `work` on a new device. It is offline, unless it has `events` to load first. */
 async function inSpace(
   work: (space: Team, origin: Origin) => Promise<number>, { events = 0 } = {},
@@ -88,17 +93,12 @@ async function inSpace(
     while (space.summary().csn < 1) await nextTurn();
     await untilReceivedIsSaved();
   }
+  keptAlive.push(replica, space, origin);
   globalThis.gc?.();
   const result = await work(space, origin);
   replica.goOffline();
   await replica.close({ discard: true });
   return result;
-}
-
-async function medianOf(run: () => Promise<number>, runs = RUNS): Promise<number> {
-  const times: number[] = [];
-  while (times.length < 2 * runs) times.push(await run());
-  return median(times.slice(runs));
 }
 
 function check(isRight: boolean, what: string): void {
@@ -109,7 +109,11 @@ async function scan(space: Team): Promise<number> {
   for (let from = 0; from < ORDERS; from += 500) {
     await space.mutate.addOrders(list(500, (n) => orderOf(from + n))).until('saved');
   }
-  return medianOf(() => timed(() => check(space.mutate.checkOrders().outcome.kind === 'applied', 'the scan')));
+  const times: number[] = [];
+  while (times.length < 2 * SCANS) {
+    times.push(await timed(() => check(space.mutate.checkOrders().outcome.kind === 'applied', 'the scan')));
+  }
+  return median(times.slice(SCANS));
 }
 
 /** Each row of the grid has a live query for itself, and one that counts its subtasks. */
@@ -170,13 +174,15 @@ async function rebase(space: Team, origin: Origin): Promise<number> {
   return ms;
 }
 
-console.log(JSON.stringify({
-  write_us: await medianOf(() => inSpace(write)),
-  key_us: await medianOf(() => inSpace(type)),
-  // A run has only one rebase, so the engine needs more runs to compile it.
-  rebase_ms: await medianOf(() => inSpace(rebase, { events: EVENTS }), 2 * RUNS),
-  scan_ms: await inSpace(scan),
-  grid_200_ms: await medianOf(() => inSpace((space) => finishGrid(space, 200))),
-  // Once is enough, because the engine is warm, and a quadratic SDK takes seconds.
-  grid_2000_ms: await inSpace((space) => finishGrid(space, 2_000)),
-}));
+const WORK = {
+  write_us: () => inSpace(write),
+  key_us: () => inSpace(type),
+  rebase_ms: () => inSpace(rebase, { events: EVENTS }),
+  scan_ms: () => inSpace(scan),
+  grid_200_ms: () => inSpace((space) => finishGrid(space, 200)),
+  grid_2000_ms: () => inSpace((space) => finishGrid(space, 2_000)),
+};
+
+export type Work = keyof typeof WORK;
+
+process.on('message', async (work: Work) => process.send?.(await WORK[work]()));

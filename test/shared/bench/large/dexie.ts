@@ -1,6 +1,6 @@
 /** The tracker with Dexie, which leaves rows and indexes in IndexedDB. */
 import { Dexie } from 'dexie';
-import { fetchChunk, install } from './page.js';
+import { fetchChunk, install, type Chunk } from './page.js';
 import type { Comment, Issue } from './tracker.js';
 
 const database = new Dexie('tracker');
@@ -10,16 +10,21 @@ const comments = database.table<Comment>('comment');
 const commentsOf = (id: string) => comments.where('[issue+at]').between([id, 0], [id, Infinity], true, false);
 const withDate = <R extends Issue | Comment>(row: R): R => ({ ...row, created: new Date(row.created) });
 
+async function store(chunk: Chunk): Promise<void> {
+  await issues.bulkPut(chunk.issues.map(withDate));
+  await comments.bulkPut(chunk.comments.map(withDate));
+}
+
 install({
   open: async () => void await database.open(),
   async sync() {
     for (let n = 0; ; n++) {
       const chunk = await fetchChunk(n);
-      await issues.bulkPut(chunk.issues.map(withDate));
-      await comments.bulkPut(chunk.comments.map(withDate));
+      await store(chunk);
       if (chunk.isLast) return;
     }
   },
+  catchUp: async () => store(await fetchChunk('later')),
   newest: (count) => issues.orderBy('modified').reverse().limit(count).toArray(),
   thread: async (id) => [await issues.get(id), ...await commentsOf(id).toArray()],
   commentCounts: (ids) => database.transaction('r', comments, () => Promise.all(ids.map((id) => commentsOf(id).count()))),

@@ -1,14 +1,18 @@
 /** What a user does in the tracker, with any of the libraries. This file runs in the page. */
-import { issueId, type Comment, type Issue } from './tracker.js';
+import { issueId, listOf, type Comment, type Issue } from './tracker.js';
 
 export interface Library {
   /** Opens what the device has stored. Only Oxbow uses the server at `url`. */
   open(url: string): Promise<void>;
-  /** Gets what the device lacks. */
+  /** Gets all rows. */
   sync(): Promise<void>;
+  /** Gets what the team has changed since. */
+  catchUp(): Promise<void>;
   newest(count: number): Promise<readonly Issue[]>;
   thread(issue: string): Promise<readonly [Issue | undefined, ...Comment[]]>;
   commentCounts(issues: readonly string[]): Promise<readonly number[]>;
+  /** Makes offline edits, and waits until each is saved. Only Oxbow's builds are compared in it. */
+  edit?(): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -19,7 +23,7 @@ export interface Chunk {
 }
 
 /** The other libraries have no server of their own, so they fetch the rows from the site. */
-export const fetchChunk = async (n: number): Promise<Chunk> => (await fetch(`/rows-${n}.js`)).json();
+export const fetchChunk = async (n: number | 'later'): Promise<Chunk> => (await fetch(`/rows-${n}.js`)).json();
 
 export const REPEATS = 100;
 /** Longer than any of the libraries waits before it writes. */
@@ -43,7 +47,8 @@ export async function rest(): Promise<void> {
 const stepsOf = (library: Library) => ({
   open: (url: string) => library.open(url),
   sync: () => library.sync(),
-  list: async () => idsOf(await library.newest(50)),
+  catchUp: () => library.catchUp(),
+  list: async () => listOf(await library.newest(50)),
   async issues() {
     const rows = [];
     for (let n = 1; n <= 5; n++) {
@@ -56,6 +61,7 @@ const stepsOf = (library: Library) => ({
   async repeated() {
     for (let n = 0; n < REPEATS; n++) await library.commentCounts(LISTED);
   },
+  edit: async () => library.edit?.(),
   rest,
   close: () => library.close(),
 });

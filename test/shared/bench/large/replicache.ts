@@ -11,6 +11,7 @@ const ROWS_PER_PULL = 20_000;
 
 let replica: Replicache<Record<string, never>>;
 let isLoading = false;
+let later: PatchOperation[] = [];
 
 const patchOf = ({ issues, comments }: Chunk): PatchOperation[] => [
   ...issues.map((issue): PatchOperation => {
@@ -34,7 +35,8 @@ install({
       name: 'tracker', mutators: {}, indexes, logLevel: 'error', pullInterval: null, pushDelay: 60_000,
       async puller({ cookie }) {
         let next = Number(cookie);
-        const patch: PatchOperation[] = [];
+        const patch = later.splice(0);
+        if (patch.length > 0) next++;
         while (isLoading && patch.length < ROWS_PER_PULL) {
           const chunk = await fetchChunk(next++);
           patch.push(...patchOf(chunk));
@@ -50,6 +52,10 @@ install({
   async sync() {
     isLoading = true;
     while (isLoading) await replica.pull({ now: true });
+  },
+  async catchUp() {
+    later = patchOf(await fetchChunk('later'));
+    while (later.length > 0) await replica.pull({ now: true });
   },
   newest: (limit) => replica.query((tx) => tx.scan<Issue>({ indexName: 'byAge', limit }).values().toArray()),
   thread: (id) => replica.query(async (tx) => [await tx.get<Issue>(`issue/${id}`), ...await commentsOf(tx, id)] as const),

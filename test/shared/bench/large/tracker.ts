@@ -33,6 +33,7 @@ export function prose(seed: number, length: number): string {
   return words.join(' ');
 }
 
+const RECENT = 1_000;
 const STATES = ['backlog', 'todo', 'doing', 'dropped'];
 const timeOf = (n: number): number => 1.7e12 + n * 1e5;
 const userOf = (seed: number): string => `user${100 + pick(seed, 200)}`;
@@ -41,6 +42,27 @@ export const issueOf = (n: number): Issue => ({
   id: issueId(n), number: n, title: prose(3 * n, 8), body: prose(3 * n + 1, 35), state: STATES[pick(n, 8)] ?? 'done',
   assignee: userOf(n + 1), votes: 0, modified: timeOf(n) + pick(n, 1e8), created: new Date(timeOf(n)),
 });
+
+/** What the team does after the first load: every second commit renames a recent issue. */
+export const renamesOf = (issues: number, commits: number): { id: string; title: string }[] =>
+  Array.from({ length: commits / 2 }, (_, n) => ({ id: issueId(issues - 1 - pick(n, RECENT)), title: prose(n, 8) }));
+
+/** The recent issues that these commits have renamed, as they are afterwards. */
+export function renamedIssues(issues: number, commits: number): Issue[] {
+  const titles = new Map(renamesOf(issues, commits).map(({ id, title }) => [id, title]));
+  return Array.from({ length: RECENT }, (_, n) => issueOf(issues - 1 - n)).flatMap((issue) => {
+    const title = titles.get(issue.id);
+    return title === undefined ? [] : { ...issue, title };
+  });
+}
+
+/** The 50 issues that were modified last. Of two with the same id, the later one counts. */
+export const newestOf = (issues: readonly Issue[]): Issue[] =>
+  [...new Map(issues.map((issue) => [issue.id, issue])).values()].sort((a, b) => b.modified - a.modified).slice(0, 50);
+
+/** What a list shows of its rows. */
+export const listOf = (rows: readonly { id: string; title?: string }[]): string =>
+  rows.map(({ id, title = '' }) => id + title).join();
 
 export const commentOf = (n: number): Comment =>
   ({ id: idOf(2 * n + 1), issue: issueId(n - n % 4), by: userOf(n + 2), at: timeOf(n), text: prose(3 * n + 2, 30), created: new Date(timeOf(n)) });

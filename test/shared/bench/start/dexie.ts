@@ -2,7 +2,7 @@
 import { Dexie } from 'dexie';
 import { installSteps, rest } from '../large/page.js';
 import type { Issue } from '../large/tracker.js';
-import { CHILDREN, LISTED_ISSUES, LISTED_NOTICES, rowsOf, screenOf, SIZES, USER, type Notice } from './rows.js';
+import { CHILDREN, laterRows, LISTED_ISSUES, LISTED_NOTICES, rowsOf, screenOf, SIZES, USER, type Notice } from './rows.js';
 
 const database = new Dexie('tables');
 database.version(1).stores({
@@ -22,6 +22,9 @@ installSteps({
   },
   async sync() {
     for (const name of Object.keys(SIZES)) await database.table(name).bulkPut(rowsOf(name));
+  },
+  async catchUp() {
+    for (const [name, rows] of laterRows()) await database.table(name).bulkPut(rows);
   },
   rest,
   close: async () => database.close(),

@@ -9,6 +9,13 @@ export function startWith(first: string, ...others: readonly string[]): void {
   let replica: Replica<typeof app>;
   let space: Space<typeof app>;
 
+  async function sync(): Promise<void> {
+    replica.goOnline();
+    for (const one of [space, ...await Promise.all(others.map((name) => replica.open(name)))]) {
+      await one.read(() => undefined, { timeoutMs: 900_000 });
+    }
+  }
+
   installSteps({
     async open(url) {
       replica = await openReplica({ app, user: 'ann', dev: false, offline: true, storage: indexedDb('tables'), sync: [server(url, { token: 'dev:ann' }), tabs()] });
@@ -18,12 +25,8 @@ export function startWith(first: string, ...others: readonly string[]): void {
         tx.notice.index('byUser').get(USER).reverse().limit(LISTED_NOTICES).all(),
       ));
     },
-    async sync() {
-      replica.goOnline();
-      for (const one of [space, ...await Promise.all(others.map((name) => replica.open(name)))]) {
-        await one.read(() => undefined, { timeoutMs: 900_000 });
-      }
-    },
+    sync,
+    catchUp: sync,
     rest,
     close: () => replica.close({ discard: true }),
   });

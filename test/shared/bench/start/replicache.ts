@@ -1,7 +1,7 @@
 /** The start of the app with Replicache. As in large/, each index has a field of its own. */
 import { Replicache, type PatchOperation } from 'replicache';
 import { installSteps, rest } from '../large/page.js';
-import { CHILDREN, LISTED_ISSUES, LISTED_NOTICES, rowsOf, screenOf, SIZES, USER, type AppRow, type Listed } from './rows.js';
+import { CHILDREN, laterRows, LISTED_ISSUES, LISTED_NOTICES, rowsOf, screenOf, SIZES, USER, type AppRow, type Listed } from './rows.js';
 
 let replica: Replicache<Record<string, never>>;
 let patch: PatchOperation[] = [];
@@ -20,6 +20,12 @@ const indexes = Object.fromEntries([
   ...CHILDREN.map((name) => [name, { prefix: `${name}/`, jsonPointer: '/byIssue' }]),
 ]);
 
+async function pull(tables: readonly [name: string, rows: AppRow[]][]): Promise<void> {
+  patch = tables.flatMap(([name, rows]) =>
+    rows.map((row): PatchOperation => ({ op: 'put', key: `${name}/${row.id}`, value: valueOf(row) })));
+  while (patch.length > 0) await replica.pull({ now: true });
+}
+
 installSteps({
   open() {
     replica = new Replicache({
@@ -35,11 +41,8 @@ installSteps({
       tx.scan<Listed>({ indexName: 'byUser', prefix: USER, limit: LISTED_NOTICES }).values().toArray(),
     ])));
   },
-  async sync() {
-    patch = Object.keys(SIZES).flatMap((name) =>
-      rowsOf(name).map((row): PatchOperation => ({ op: 'put', key: `${name}/${row.id}`, value: valueOf(row) })));
-    while (patch.length > 0) await replica.pull({ now: true });
-  },
+  sync: () => pull(Object.keys(SIZES).map((name) => [name, rowsOf(name)])),
+  catchUp: () => pull(laterRows()),
   rest,
   close: () => replica.close(),
 });

@@ -1,9 +1,9 @@
 /** An app with 50,000 rows: issues, notices, and 18 tables whose rows belong to issues. */
-import { commentOf, issueId, issueOf, pick, type Comment, type Issue } from '../large/tracker.js';
+import { commentOf, issueId, issueOf, listOf, pick, renamedIssues, type Comment, type Issue } from '../large/tracker.js';
 
 export type Notice = { id: string; user: string; issue: string; isRead: boolean; at: Date };
 export type AppRow = Issue | Notice | Comment;
-export type Listed = { id: string };
+export type Listed = { id: string; title?: string };
 
 export const ISSUES = 4_000;
 export const NOTICES = 10_000;
@@ -11,6 +11,9 @@ export const NOTICES = 10_000;
 export const USER = 'user107';
 export const LISTED_ISSUES = 50;
 export const LISTED_NOTICES = 20;
+/** A used store has seen so many commits after its first load. Half of them add a row. */
+export const LATER_COMMITS = 3_500;
+export const FIRST_ADDED = 500_000;
 
 const CHILD_ROWS = [15_000, 5_000, 4_000, 3_000, 2_000, 1_500, 1_200, 1_000, 1_000, 800, 500, 300, 200, 200, 100, 100, 50, 50];
 export const CHILDREN = CHILD_ROWS.map((_, at) => `child${at}`);
@@ -40,6 +43,12 @@ export function partOf(space: string, table: string, n: number): object | undefi
 
 export const rowsOf = (table: string): AppRow[] => Array.from({ length: SIZES[table] ?? 0 }, (_, n) => rowOf(table, n));
 
+/** The rows that the later commits have written, by table. */
+export const laterRows = (): [table: string, rows: AppRow[]][] => [
+  ['issue', renamedIssues(ISSUES, LATER_COMMITS)],
+  ['child0', Array.from({ length: LATER_COMMITS / 2 }, (_, n) => rowOf('child0', FIRST_ADDED + n))],
+];
+
 /** The newest issues, and the user's newest notices. */
 export const screenOf = (issues: readonly Listed[], notices: readonly Listed[]): string =>
-  [...issues, ...notices].map(({ id }) => id).join();
+  listOf([...issues, ...notices]);

@@ -1,7 +1,6 @@
 /** Installs the generated monorepo with pnpm and the packed SDK, and compiles it. */
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { globSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { globSync } from 'tinyglobby';
 import { root, type Workbench } from '../../../product/install/programs.js';
 import { monorepo, type Files, type Versions } from './monorepo.js';
 
@@ -39,7 +38,7 @@ export async function buildMonorepo(bench: Workbench, folder: string, compiler: 
   const output = await tsc(bench, folder, compiler, '--build', '--force', '--extendedDiagnostics', ...threads);
   const [app = NaN, web = NaN] = [...output.matchAll(/^Instantiations: +(\d+)/gm)]
     .map(([, count]) => Number(count));
-  const declarationBytes = globSync('packages/{app,web}/dist/**/*.d.ts', { cwd: folder, absolute: true })
-    .reduce((sum, path) => sum + readFileSync(path).length, 0);
+  const declarationBytes = globSync('packages/{app,web}/dist/**/*.d.ts', { cwd: folder })
+    .reduce((sum, path) => sum + readFileSync(join(folder, path)).length, 0);
   return { instantiations: { app, web }, declarationBytes };
 }

@@ -36,7 +36,7 @@ const STRICT_OPTIONS = {
 
 /** Each table has a field of its own, so that the compiler can't share work between them. */
 const tablesOf = ({ name, tables }: Feature): string => `import { table } from '@oxbow/sdk';
-import { z } from 'zod';
+import * as z from 'zod';
 
 export const ${name}Tables = {${tables.map((table) => `
   ${table}: table({
@@ -51,7 +51,7 @@ export const ${name}Tables = {${tables.map((table) => `
 `;
 
 const mutationsOf = ({ name, tables }: Feature): string => `import { reject } from '@oxbow/sdk';
-import { z } from 'zod';
+import * as z from 'zod';
 import { define, forAdmins } from '../define.js';
 
 export const ${name}Mutations = {${tables.map((table) => `
