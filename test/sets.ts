@@ -3,9 +3,8 @@
  * and the long ones that are listed here. The other long tests are the extended set, whose
  * parts are divided into pieces. The quick tests are a part of the gate.
  */
-import { readFileSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { globSync } from 'tinyglobby';
 
 /** On two slow cores, these and the short tests take most of the time that CI allows. */
 export const LONG_IN_GATE: readonly string[] = [
@@ -20,12 +19,10 @@ export const LONG_IN_GATE: readonly string[] = [
   // Servers that are killed, and programs that pretend to be nodes.
   'test/*/{spaces/killed,cluster/faults,groups/primary}.long.test.ts',
   'packages/server/src/{cli/kill,drivers/node-links/node-links}.long.test.ts',
-  // Restarts with a small heap.
-  'test/servers/cluster/old-spaces.postgres.long.test.ts',
-  // A PostgreSQL that crashes or fails over.
-  'test/servers/postgres/{faults.postgres,take-over.postgres,failover.patroni}.long.test.ts',
+  // A PostgreSQL that crashes, and nodes that take over from each other.
+  'test/servers/postgres/{faults,take-over}.postgres.long.test.ts',
   // The user's own database and files.
-  'test/features/mirror/{faults,harm,releases,twin}.postgres.long.test.ts',
+  'test/features/mirror/{faults,harm,twin}.postgres.long.test.ts',
   'test/features/{files/device,peers/photos}.long.test.ts',
   'packages/server/src/cli/files/{files,files.s3}.long.test.ts',
   // Restores and updates.
@@ -143,7 +140,7 @@ export function plantedBugsOf<T>(set: string, bugs: readonly T[]): readonly T[] 
 const find = (patterns: readonly string[], ignore: readonly string[] = []): string[] => globSync(patterns, {
   cwd: fileURLToPath(new URL('..', import.meta.url)),
   // The starter's own tests run in the app that test/product/install makes from it.
-  ignore: ['**/{node_modules,dist}/**', 'packages/create-oxbow/template/**', ...ignore],
+  exclude: ['**/{node_modules,dist}', 'packages/create-oxbow/template', ...ignore],
 }).sort();
 
 /** The set is `quick`, `gate`, `extended` or `all`, or the name of a part or a piece. */

@@ -141,6 +141,27 @@ test('a job is repeated until the space that its handler opens has loaded', asyn
   await stop();
 });
 
+test('a space that a handler opens has the commits from before the job, even if its copy was behind', async () => {
+  const team = await open('team/behind');
+  await team.mutate.book({ id: 'b1' }).until('committed');
+  const other = await signIn('backend');
+  await other.open('team/behind');
+  other.goOffline();
+  await team.mutate.book({ id: 'b2' }).until('committed');
+  const space = await open('jobs/behind');
+  space.mutate.add({ kind: 'remind', args: null });
+  const found = gate<boolean>();
+  const stop = start(space, {
+    async remind() {
+      const opening = other.open('team/behind');
+      other.goOnline();
+      found.open((await opening).query((tx) => tx.booking.has('b2')));
+    },
+  });
+  expect(await found.opened).toBe(true);
+  await stop();
+});
+
 test('only a running handler is refused the rows of a space that was opened without them', async () => {
   const space = await open('jobs/early');
   const other = await signIn('backend');

@@ -7,7 +7,7 @@ import { createServer } from '@oxbow/server';
 import express from 'express';
 import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { z } from 'zod';
+import * as z from 'zod';
 import { callLimits } from '../../../packages/server/src/calls/limits.js';
 import { app } from './shop-app.js';
 import { post, Shop, tokenOf } from './shop.js';

@@ -1,7 +1,7 @@
 /** Mutations over HTTP, on one server. test/servers/ways has the other kinds of servers. */
 import { defineApp, mutation, server, table } from '@oxbow/sdk/node';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { z } from 'zod';
+import * as z from 'zod';
 import { overheard } from '../spaces/overheard.js';
 import { Shop, tokenOf } from './shop.js';
 

@@ -4,7 +4,7 @@ import { createClient } from '@hey-api/openapi-ts';
 import { defineApp, mutation } from '@oxbow/sdk/internal';
 import { Validator } from '@seriousme/openapi-schema-validator';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { z } from 'zod';
+import * as z from 'zod';
 import { offersOf } from '../../../packages/server/src/calls/offers.js';
 import { openApiOf } from '../../../packages/server/src/calls/openapi.js';
 import { Shop, tokenOf } from './shop.js';

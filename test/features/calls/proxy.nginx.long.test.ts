@@ -13,7 +13,7 @@ import { files } from '@oxbow/sdk/files';
 import { defineApp, memory, mutation, openReplica, server, table } from '@oxbow/sdk/node';
 import { query } from '@oxbow/sdk/queries';
 import { expect, it, onTestFinished } from 'vitest';
-import { z } from 'zod';
+import * as z from 'zod';
 import { TestAuthority } from '../../../packages/server/src/drivers/testing/test-certificates.js';
 import { programPath } from '../../../packages/server/src/engine/postgres/testing/private-folder.js';
 import { freePort } from '../../shared/bench/free-ports.js';

@@ -1,7 +1,7 @@
 /** An app that offers its mutations over HTTP. */
 import { defineApp, mutation, reject, table } from '@oxbow/sdk/internal';
 import { query } from '@oxbow/sdk/queries';
-import { z } from 'zod';
+import * as z from 'zod';
 
 const Item = z.object({ id: z.string(), stock: z.number().int(), due: z.date().optional() });
 const Pick = z.object({ id: z.string().describe('the article'), count: z.number().int().positive() });

@@ -1,7 +1,7 @@
 /** A lending desk, with two forms for one row. */
 import { defineApp, mutation, reject, table } from '@oxbow/sdk';
 import { clashingFields, defineForm } from '@oxbow/sdk/forms';
-import { z } from 'zod';
+import * as z from 'zod';
 
 const id = z.string();
 const Fields = z.object({ name: z.string().trim().min(1), count: z.int().min(1), tags: z.array(z.string()).nullish() });
@@ -23,6 +23,7 @@ export const app = defineApp({
       },
       apply: (tx, edit) => tx.tool.update(edit.id, edit.to),
     }),
+    remove: mutation({ args: z.object({ id }), apply: (tx, tool) => tx.tool.delete(tool.id) }),
     lock: mutation({
       args: z.object({ id, isLocked: z.boolean() }),
       apply: (tx, lock) => tx.tool.update(lock.id, { isLocked: lock.isLocked }),

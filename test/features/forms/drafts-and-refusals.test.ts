@@ -1,7 +1,7 @@
 /** Drafts and refusals with a real server: offline, in two tabs, after a reload and a restore. */
 import 'fake-indexeddb/auto';
-import { defineClient, indexedDb, type Space } from '@oxbow/sdk';
-import { defineForm, openDraft, watchRefusals } from '@oxbow/sdk/forms';
+import { defineApp, defineClient, indexedDb, memory, mutation, openReplica, unchecked, type Space } from '@oxbow/sdk';
+import { defineForm, openDraft, watchRefusals, type Sentences } from '@oxbow/sdk/forms';
 import { beforeEach, describe, expect, expectTypeOf, onTestFinished, test, vi } from 'vitest';
 import { WebSocket } from 'ws';
 import { FakeBrowser } from '../../../packages/sdk/src/drivers/testing/fake-browser.js';
@@ -12,6 +12,7 @@ new FakeBrowser().open();
 vi.stubGlobal('WebSocket', WebSocket);
 beforeEach(() => {
   const items = new Map<string, string>();
+  vi.stubGlobal('window', globalThis);
   vi.stubGlobal('localStorage', {
     getItem: (key: string) => items.get(key) ?? null, setItem: items.set.bind(items), removeItem: items.delete.bind(items),
   });
@@ -92,6 +93,30 @@ describe('a draft', () => {
     const ofDrill = openDraft(ben.desk, countForm, 'drill');
     ofDrill.get().set('count', null);
     expect(ofDrill.get().problems).toMatchObject([{ field: 'count' }]);
+  });
+
+  test('marks the field that a unique index has refused, until the user changes it', async () => {
+    const { ann, ben } = await start();
+    ben.replica.goOffline();
+    const draft = openDraft(ben.desk, toolForm, 'saw', { count: 1 });
+    let shown = draft.get();
+    onTestFinished(draft.subscribe(() => { shown = draft.get(); }));
+    shown.set('name', 'Drill');
+    shown.save();
+    expect(shown.broken).toEqual({ name: 'not-unique' });
+    shown.set('count', 2);
+    expect(shown.broken).toEqual({ name: 'not-unique' });
+    shown.set('name', 'Saw');
+    expect(shown.broken).toEqual({});
+
+    expect(shown.save().kind).toBe('accepted');
+    await ann.mutate.add({ id: 'other', name: 'Saw', count: 1 }).until('decided');
+    ben.replica.goOnline();
+    await ben.mustList('rejected not-unique');
+    const reopened = openDraft(ben.desk, toolForm, 'saw');
+    expect(reopened.get()).toMatchObject({ values: { name: 'Saw' }, broken: { name: 'not-unique' } });
+    reopened.get().set('name', 'Small saw');
+    expect(reopened.get().broken).toEqual({});
   });
 
   test('takes and dismisses only the refused typing that it can show', async () => {
@@ -178,6 +203,51 @@ describe('a draft', () => {
     await mustHave({ name: 'Mine', count: 1 });
   });
 
+  test('does not create a row again that a teammate has deleted, and goes on showing its values', async () => {
+    const { ann, ben } = await start();
+    const draft = openDraft(ben.desk, toolForm, 'drill', { count: 5 });
+    draft.get().set('name', 'Mine');
+    await ann.mutate.remove({ id: 'drill' }).until('decided');
+    await ben.desk.read(() => undefined);
+    expect(draft.get()).toMatchObject({ row: undefined, values: { name: 'Mine', count: 1 } });
+    expect(draft.get().save()).toMatchObject({ kind: 'rejected', code: 'removed' });
+    expect(ben.desk.pending()).toEqual([]);
+  });
+
+  test('does not make a new row out of a refused edit of a deleted one', async () => {
+    const { ann, ben, refuse } = await start();
+    await refuse([{ name: 'Drill' }, { name: 'Mine' }]);
+    await ann.mutate.remove({ id: 'drill' }).until('decided');
+    await ben.desk.read(() => undefined);
+    const draft = openDraft(ben.desk, toolForm, 'drill', { count: 5 });
+    expect(draft.get().save()).toMatchObject({ kind: 'rejected', code: 'removed' });
+  });
+
+  test('without `edit` brings a deleted row back with the values that it has shown', async () => {
+    const { ann, ben, mustHave } = await start();
+    const form = defineForm(app, { name: 'new', row: (tx, id) => tx.tool.get(id), create: 'add', fields: ['name', 'count'] });
+    const draft = openDraft(ben.desk, form, 'drill', { count: 5 });
+    draft.get().set('name', 'Mine');
+    await ann.mutate.remove({ id: 'drill' }).until('decided');
+    await ben.desk.read(() => undefined);
+    draft.get().save();
+    await mustHave({ name: 'Mine', count: 1 });
+  });
+
+  test('reads its row again only when that row has changed', async () => {
+    const { ben } = await start();
+    const row = vi.fn(toolForm.row);
+    const draft = openDraft(ben.desk, { ...toolForm, row }, 'drill');
+    let shown = draft.get();
+    onTestFinished(draft.subscribe(() => { shown = draft.get(); }));
+    draft.get();
+    row.mockClear();
+    for (const id of ['saw', 'file']) await ben.desk.mutate.add({ id, name: id, count: 1 }).until('decided');
+    expect(row).not.toHaveBeenCalled();
+    await edit(ben.desk, { count: 1 }, { count: 2 }).until('decided');
+    expect(shown.values.count).toBe(2);
+  });
+
   test('still has its typing when the replica is closed', async () => {
     const { ben } = await start();
     const draft = openDraft(ben.desk, toolForm, 'drill');
@@ -241,6 +311,39 @@ describe('a refusal', () => {
     retry(list.slice(1));
     await mustHave({ count: 3 });
     await ben.mustList('redundant locked');
+  });
+
+  test.each([
+    ['the first', 'First', ['redundant changed']],
+    ['the last', 'Last', ['redundant changed', 'redundant changed']],
+    ['neither', 'Other', ['rejected changed', 'rejected changed']],
+  ])('of two renames is redundant if the last name is saved, when a teammate chooses %s', async (_which, name, expected) => {
+    const { ann, ben } = await start();
+    ben.replica.goOffline();
+    edit(ben.desk, { name: 'Drill' }, { name: 'First' });
+    const last = edit(ben.desk, { name: 'First' }, { name: 'Last' });
+    await edit(ann, { name: 'Drill' }, { name }).until('decided');
+    ben.replica.goOnline();
+    await last.until('decided');
+    await ben.mustList(...expected);
+  });
+
+  test('has no sentence if its arguments are those of another release', async () => {
+    const { stage, ben, lock } = await start();
+    await lock(true);
+    const loose = defineApp({ name: 'desk', version: 1, tables: {}, mutations: { edit: mutation({ args: unchecked<object>(), apply: () => undefined }) } });
+    const storage = memory();
+    const before = await openReplica({ app: loose, user: 'cid', storage });
+    (await before.open('desk')).mutate.edit({ id: 'drill' });
+    await before.close();
+    const replica = await stage.device('cid', { storage });
+    const sentences: Sentences<typeof app, 'edit'> = { edit: ({ id, to }, nameOf) => `Order ${to.count} of ${nameOf(id)}.` };
+    const refusals = watchRefusals(replica, await replica.open('desk'), { sentences });
+    await expect.poll(() => refusals.get().list, PATIENT).toMatchObject([{ kind: 'rejected', sentence: undefined }]);
+
+    await edit(ben.desk, { count: 1 }, { count: 2 }).until('decided');
+    const { list } = watchRefusals(ben.replica, ben.desk, { sentences, nameOf: (tx, id) => tx.tool.get(id)?.name }).get();
+    expect(list).toMatchObject([{ sentence: 'Order 2 of Drill.' }]);
   });
 
   test('is not redundant because of a change that is still pending', async () => {

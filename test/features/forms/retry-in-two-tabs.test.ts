@@ -3,7 +3,7 @@ import 'fake-indexeddb/auto';
 import { defineApp, defineClient, indexedDb, mutation, reject, table, type Receipt, type Space } from '@oxbow/sdk';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { WebSocket } from 'ws';
-import { z } from 'zod';
+import * as z from 'zod';
 import { FakeBrowser } from '../../../packages/sdk/src/drivers/testing/fake-browser.js';
 import { PATIENT, Stage } from '../../shared/stage/stage.js';
 

@@ -5,10 +5,12 @@
 import { filesOf, type SHORT_GUIDES } from './guide.js';
 
 const packageOf = (scripts: object, dependencies: object): string =>
-  JSON.stringify({ private: true, type: 'module', scripts, dependencies: { typescript: '^6', '@types/node': '^22', ...dependencies } });
+  JSON.stringify({ private: true, type: 'module', scripts, dependencies: { typescript: '^7', '@types/node': '^26', ...dependencies } });
 
 const NUXT = {
-  'package.json': packageOf({ dev: 'nuxt dev', build: 'nuxt build', check: 'nuxt typecheck' }, { nuxt: '4.7.1', 'vue-tsc': '^3' }),
+  'package.json': packageOf({ dev: 'nuxt dev', build: 'nuxt build', check: 'nuxt typecheck' }, {
+    nuxt: '4.8.0', 'vue-tsc': '^3', typescript: '^6',
+  }),
   'tsconfig.json': JSON.stringify({
     files: [], references: ['app', 'server', 'shared', 'node'].map((part) => ({ path: `./.nuxt/tsconfig.${part}.json` })),
   }),

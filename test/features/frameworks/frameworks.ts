@@ -42,7 +42,7 @@ export interface Hooks {
   useRight(space: Maybe<Space<Todos>>): Maybe<string>;
   useUnfinished(replica: Maybe<Replica<Todos>>): Get<readonly UnfinishedSpace[]>;
   useDraft<A extends AppDefinition, Row, Values>(space: Maybe<Space<A>>, form: Form<A, Row, Values>, id: Get<string>): Maybe<Draft<Row, Values>>;
-  useRefusals<A extends AppDefinition>(replica: Maybe<Replica<A>>, space: Maybe<Space<A>>, options: RefusalOptions): Get<Refusals>;
+  useRefusals<A extends AppDefinition>(replica: Maybe<Replica<A>>, space: Maybe<Space<A>>, options: RefusalOptions<A>): Get<Refusals>;
 }
 
 export type Mount = <P>(

@@ -352,7 +352,6 @@ describe.each(Object.entries(FRAMEWORKS))('in %s', (_name, mount) => {
   });
 
   test('a tab whose scripts arrive after a sign-out drops the rows of its HTML', async () => {
-    vi.stubGlobal('localStorage', document.defaultView?.localStorage);
     vi.stubGlobal('location', document.location);
     const { client, newTab } = await annsHome();
     await client.signOut('ann');

@@ -9,7 +9,7 @@ import { fetchedPackages } from '../../product/install/fetched-packages.js';
 test('Vue and React components can be tested, and a test with a server says which environment it needs', () => {
   const folder = resolve('.tmp/jsdom-project');
   const versions = {
-    vitest: '^4', jsdom: '^26', vue: '^3', '@vitejs/plugin-vue': '^6', '@testing-library/vue': '^8',
+    vitest: '^5', jsdom: '^31', vue: '^3', '@vitejs/plugin-vue': '^6', '@testing-library/vue': '^8',
     react: '^19', 'react-dom': '^19', '@testing-library/react': '^16', '@testing-library/dom': '^10',
   };
   const modules = fetchedPackages(folder, versions, ['--include=optional']);

@@ -3,10 +3,9 @@
  * lock file hides a new major version from all other tests. The guides for frameworks are left out,
  * as test/product/e2e/framework-examples.long.test.ts runs their commands as they are.
  */
-import { readFileSync, rmSync } from 'node:fs';
+import { globSync, readFileSync, rmSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { build } from 'esbuild';
-import { globSync } from 'tinyglobby';
 import { beforeAll, expect, test } from 'vitest';
 import { examplesOf, writtenPages } from '../../product/docs/examples.js';
 import { fetchedPackages } from '../../product/install/fetched-packages.js';
@@ -29,7 +28,7 @@ beforeAll(() => {
 }, 900_000);
 
 test('the newest packages export everything that the manual and the SDK import', async () => {
-  const sources = globSync('packages/sdk/src/**/*.ts', { ignore: ['**/*.test.ts', '**/testing/**'] })
+  const sources = globSync('packages/sdk/src/**/*.ts', { exclude: ['**/*.test.ts', '**/testing/**'] })
     .map((file) => readFileSync(file, 'utf8'));
   // The tutorial uses the versions that the starter names.
   const examples = pages.filter((page) => !page.startsWith('# Tutorial')).flatMap(examplesOf);

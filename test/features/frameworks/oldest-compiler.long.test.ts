@@ -13,7 +13,7 @@ const PROGRAM = `
   import type * as files from '@oxbow/sdk/files';
   import type * as text from '@oxbow/sdk/text';
   import type * as workspaces from '@oxbow/sdk/workspaces';
-  import { z } from 'zod';
+  import * as z from 'zod';
   const Task = z.object({ id: z.string(), hour: z.number(), done: z.boolean().default(false) });
   const app = defineApp({
     name: 'tasks', version: 1,

@@ -1,7 +1,7 @@
 /** A list of todos, for the tests of the client and of the hooks. */
 import { defineApp, mutation, table, type ReadTx } from '@oxbow/sdk';
 import { query } from '@oxbow/sdk/queries';
-import { z } from 'zod';
+import * as z from 'zod';
 
 /** Each call returns another object, as a hot reload would. */
 export const newApp = () => defineApp({

@@ -2,7 +2,7 @@
 import { coordination } from '@oxbow/sdk/backend';
 import { mirrored, type MirrorOptions } from '@oxbow/sdk/mirror';
 import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/internal';
-import { z } from 'zod';
+import * as z from 'zod';
 
 export interface Order {
   readonly id: string;

@@ -36,6 +36,21 @@ describe('in Node, the built SDK', () => {
     expect(found).toEqual({ wrong: [], isAnyShared: true });
   });
 
+  test('opens and deletes a store in IndexedDB without a warning', async () => {
+    const warnings = await printedBy(`
+      import 'fake-indexeddb/auto';
+      import { defineApp, destroyStorage, indexedDb, openReplica } from '@oxbow/sdk';
+      const warnings = [];
+      process.addListener('warning', ({ message }) => warnings.push(message));
+      const app = defineApp({ name: 'empty', version: 1, tables: {}, mutations: {} });
+      const replica = await openReplica({ app, storage: indexedDb('empty') });
+      await replica.close();
+      await destroyStorage(indexedDb('empty'));
+      setImmediate(() => console.log(JSON.stringify(warnings)));
+    `);
+    expect(warnings).toEqual([]);
+  });
+
   test('has stack traces that lead to the source', async () => {
     const stack = await printedBy(`
       import { openReplica } from '@oxbow/sdk/node';

@@ -1,7 +1,7 @@
 /** A field that a mutation's schema strips is neither saved nor sent. */
 import { defineApp, memory, mutation, openReplica, table, unchecked } from '@oxbow/sdk/node';
 import { expect, onTestFinished, test } from 'vitest';
-import { z } from 'zod';
+import * as z from 'zod';
 
 const User = z.object({ id: z.string(), name: z.string().trim() });
 const Circle = z.object({ kind: z.literal('circle'), size: z.number() });

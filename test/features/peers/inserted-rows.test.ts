@@ -94,3 +94,84 @@ describe('an edit of a pending row', () => {
     expect(edits.map(({ stage, outcome }) => [stage, outcome])).toEqual([['committed', NOT_INSERTED], ['committed', APPLIED]]);
   });
 });
+
+describe('if a copy of the device has used the ID of the insert,', () => {
+  function withCopy(limits = {}) {
+    const world = new World(undefined, app, app, limits);
+    const join = (user: string): Member => {
+      const member = world.member(user);
+      member.open('home');
+      member.online();
+      world.pass(1);
+      member.offline();
+      world.pass(3);
+      return member;
+    };
+    const call = (member: Member, name: string, args: unknown, home = 'team') => {
+      const receipt = member.open(home).mutate(name, args, world.server.now);
+      world.pass(1);
+      return receipt;
+    };
+    const sync = (member: Member): void => {
+      member.online();
+      world.pass(70);
+    };
+    const ann = join('ann');
+    const copy = join('ann');
+    const ben = join('ben');
+    const cleo = join('cleo');
+    /** The copy uses the ID, and Ben takes the key. */
+    const overtake = (): void => {
+      call(copy, 'useTag', 'of the copy');
+      call(ben, 'add', { to: 'Bolt' });
+      copy.online();
+      ben.online();
+      world.pass(2);
+    };
+    const bensInvoice = () => [...ben.open('team').base.rows('invoice')][0]?.[1];
+    return { world, call, sync, overtake, bensInvoice, ann, copy, cleo };
+  }
+  const UNTOUCHED = { id: 1, to: 'Bolt', sum: 0 };
+
+  it('an edit from another space is rejected if a peer brings it', () => {
+    const { world, call, sync, overtake, bensInvoice, ann, cleo } = withCopy();
+    call(ann, 'add', { to: 'Acme' });
+    const edit = call(ann, 'setSumThere', { space: 'team', id: 1, sum: 900 }, 'home');
+    world.connect(ann, cleo);
+    world.pass(5);
+    ann.leavePeers();
+    overtake();
+
+    sync(cleo);
+    sync(ann);
+
+    expect([bensInvoice(), edit.outcome]).toEqual([UNTOUCHED, NOT_INSERTED]);
+  });
+
+  it('the edit of a peer is rejected', () => {
+    const { world, call, sync, overtake, bensInvoice, ann, cleo } = withCopy();
+    call(ann, 'add', { to: 'Acme' });
+    world.connect(ann, cleo);
+    ann.leavePeers();
+    const edit = call(cleo, 'setSum', { id: 1, sum: 900 });
+    overtake();
+
+    sync(cleo);
+
+    expect([bensInvoice(), edit.outcome]).toEqual([UNTOUCHED, NOT_INSERTED]);
+  });
+
+  it("the edit of a peer is rejected if the copy's commit has left the log", () => {
+    const { world, call, sync, overtake, bensInvoice, ann, copy, cleo } = withCopy({ keptEntriesMax: 16 });
+    call(ann, 'add', { to: 'Acme' });
+    world.connect(ann, cleo);
+    ann.leavePeers();
+    const edit = call(cleo, 'setSum', { id: 1, sum: 900 });
+    overtake();
+    for (let count = 0; count < 100; count++) call(copy, 'useTag', 'filler');
+
+    sync(cleo);
+
+    expect([bensInvoice(), edit.outcome]).toEqual([UNTOUCHED, NOT_INSERTED]);
+  });
+});

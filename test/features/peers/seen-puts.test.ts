@@ -68,4 +68,17 @@ describe.each(['save', 'saveStamped'])('a put by the mutation %s', (name) => {
     comeBack(bob);
     expect([first, second].map(endOf)).toEqual(['changed-meanwhile', 'changed-meanwhile']);
   });
+
+  it("does not replace a peer's pending row that an earlier put was hiding", () => {
+    const { world, write, comeBack, ann, bob } = scene();
+    write(ann, name, 'ann');
+    write(bob, name, 'bob');
+    world.connect(ann, bob);
+    world.pass(3);
+    const top = ann.open('team').insides.state.layers.overlay.top.row('note', keyText('a'));
+    const [hidden, shown] = top?.['text'] === 'bob' ? [ann, bob] : [bob, ann];
+    const second = write(shown, name, 'second');
+    comeBack(hidden, shown);
+    expect(endOf(second)).toBe('changed-meanwhile');
+  });
 });

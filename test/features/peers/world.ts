@@ -13,6 +13,7 @@ import type { PeerOutputs } from '../../../packages/sdk/src/features/peers/machi
 import type { LinkId } from '../../../packages/sdk/src/replica/primitives/outputs.js';
 import { isSigned, replicaOfKey, SigningKey } from '../../../packages/server/src/drivers/peers/ed25519.js';
 import type { Certifier } from '../../../packages/server/src/clients/certifier.js';
+import type { NodeLimits } from '../../../packages/server/src/clients/limits.js';
 import type { Claims } from '../../../packages/server/src/clients/outputs.js';
 import { testCertifier } from '../../../packages/server/src/group/testing/test-certifier.js';
 import { FIRST_HISTORY, spaceOf, TestServer } from '../../../packages/server/src/group/testing/test-server.js';
@@ -229,8 +230,8 @@ export class World {
   readonly #silent = new Set<End>();
   readonly #held: (() => void)[] = [];
 
-  constructor(more?: Partial<Certifier>, app?: AppDefinition, readonly deviceApp?: AppDefinition) {
-    this.server = new TestServer({ app, history: FIRST_HISTORY, certifier: testCertifier(more) }).start();
+  constructor(more?: Partial<Certifier>, app?: AppDefinition, readonly deviceApp?: AppDefinition, limits: Partial<NodeLimits> = {}) {
+    this.server = new TestServer({ app, limits, history: FIRST_HISTORY, certifier: testCertifier(more) }).start();
   }
 
   /** A replica that has met the server and left it again, with the space 'team' open. */

@@ -1,5 +1,5 @@
 /** A help desk. `{desk}` has the people with their rights, and `{desk}/MONTH` the tickets. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { defineApp, mutation, table, unchecked, words } from '@oxbow/sdk';
 import { query } from '@oxbow/sdk/queries';
 

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, expectTypeOf, it, onTestFinished } from 'vitest';
-import { z } from 'zod';
+import * as z from 'zod';
 import { defineApp, mutation, table, tabs, unchecked, type Transport } from '@oxbow/sdk';
 import { liveReport, report, runReport, type ReportProgress } from '@oxbow/sdk/backend';
 import type { AppDefinition } from '@oxbow/sdk/internal';

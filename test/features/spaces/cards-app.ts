@@ -15,6 +15,13 @@ interface Booking {
   readonly hour: number;
 }
 
+/** A delivery if the amount is positive, and otherwise a sale. */
+interface StockMove {
+  readonly id: string;
+  readonly product: string;
+  readonly amount: number;
+}
+
 /** Arguments for a mutation that is offered over HTTP. A schema library would slow each start. */
 const anyObject = <T>(): ReturnType<typeof unchecked<T>> => {
   const standard = { ...unchecked<T>()['~standard'], jsonSchema: { input: () => ({ type: 'object' }) } };
@@ -47,6 +54,11 @@ export const app = defineApp({
     booking: table<Booking>()({
       key: 'id', indexes: { bySlot: ['room', 'hour'] }, unique: ['bySlot'], references: { room: 'room' },
     }),
+    stockMove: table<StockMove>()({ key: 'id', indexes: { byProduct: ['product'] } }),
+  },
+  constraints: {
+    stockMove: (tx, { after }) =>
+      !after || tx.stockMove.index('byProduct').get(after.product).sum('amount') >= 0 || reject('sold-out'),
   },
   mutations: {
     ...coordination.mutations,
@@ -104,6 +116,11 @@ export const app = defineApp({
       args: unchecked<Booking & { to: string }>(),
       spaces: ({ to }) => [to],
       apply: (tx, { to, ...booking }) => tx.in(to).booking.insert(booking),
+    }),
+    moveStock: mutation({
+      args: unchecked<{ to: string; moves: readonly StockMove[] }>(),
+      spaces: ({ to }) => [to],
+      apply: (tx, { to, moves }) => moves.forEach((move) => tx.in(to).stockMove.insert(move)),
     }),
     /** Notes the author's time. Its rules are in cards-server.ts. */
     approve: mutation({

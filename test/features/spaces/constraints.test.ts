@@ -15,7 +15,10 @@ import { PATIENT, Stage } from '../../shared/stage/stage.js';
 import { app, appWithJobs, roomsApp } from './rooms-app.js';
 
 const blue = (id: string, hour: number, more = {}) => ({ id, room: 'blue', hour, ...more });
-const NOT_UNIQUE = { kind: 'rejected', code: 'not-unique', detail: { table: 'booking', index: 'bySlot' } };
+const NOT_UNIQUE = {
+  kind: 'rejected', code: 'not-unique',
+  detail: { table: 'booking', index: 'bySlot', fields: ['room', 'hour'], key: expect.any(String) },
+};
 const slotsIn = (space: Space<typeof app>) => space.query((tx) => tx.booking.all().map(({ id, room, hour }) => `${id}: ${room} ${hour}`));
 const committed = (receipt: Receipt) => receipt.until('decided');
 

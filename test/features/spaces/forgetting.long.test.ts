@@ -4,7 +4,7 @@ import { indexedDb, openReplica } from '@oxbow/sdk';
 import { defineApp, limits, mutation, table, unchecked } from '@oxbow/sdk/internal';
 import { file, memory, memoryTransport, server, type Space } from '@oxbow/sdk/node';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { z } from 'zod';
+import * as z from 'zod';
 import { systemClock } from '../../../packages/sdk/src/drivers/system-clock.js';
 import { systemEntropy } from '../../../packages/sdk/src/drivers/system-entropy.js';
 import { FakeBrowser } from '../../../packages/sdk/src/drivers/testing/fake-browser.js';

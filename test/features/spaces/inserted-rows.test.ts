@@ -1,4 +1,5 @@
 /** An edit of a row that a pending update has inserted lands on that row, or it is rejected. */
+import { cpSync } from 'node:fs';
 import { tabs, type Receipt, type Space } from '@oxbow/sdk';
 import { watchRefusals } from '@oxbow/sdk/forms';
 import { file, memory } from '@oxbow/sdk/node';
@@ -325,6 +326,26 @@ describe('after a restore has lost a committed insert,', () => {
       .toEqual(['row-not-inserted', 'row-not-inserted']);
   });
 
+  test('that also holds for an edit from another space, which was made while the insert was pending', async () => {
+    let mayUseHome = true;
+    const rightsOf = () => ({ team: 'all' as const, ...mayUseHome && { home: 'all' as const } });
+    const { stage, ann, ben, annsDevice, comeBack } = await begin({ rightsOf });
+    const home = await annsDevice.open('home');
+    await comeBack(home.mutate.useTag('first commit'));
+    annsDevice.goOffline();
+    const backup = await stage.backUp();
+    const added = ann.mutate.add({ to: 'Acme' });
+    const edit = home.mutate.setSumThere({ space: 'team', id: 1, sum: 900 });
+    mayUseHome = false;
+    await comeBack(added);
+    annsDevice.goOffline();
+    mayUseHome = true;
+    await stage.restore(backup);
+    await decided(ben.mutate.add({ to: 'Bolt' }));
+
+    expect(await comeBack(edit)).toEqual(NOT_INSERTED);
+  });
+
   test('that also holds for the key that the server had given to the row', async () => {
     const { stage, ann, ben, annsDevice, comeBack } = await begin();
     const added = ann.mutate.add({ to: 'Acme' });
@@ -338,4 +359,64 @@ describe('after a restore has lost a committed insert,', () => {
 
     expect(await Promise.all(edits.map(comeBack))).toEqual([APPLIED, NOT_INSERTED]);
   });
+});
+
+describe.each([['team', 'home'], ['home', 'team']])('if a restore has lost an insert from %s, an edit from %s', (inserter, editor) => {
+  /** The backup has Ann's first invoice, and Ben takes the key of her second one. */
+  async function editAfterLoss(...flags: string[]) {
+    const { stage, ben, annsDevice, comeBack } = await begin();
+    const adding = await annsDevice.open(inserter);
+    const editing = await annsDevice.open(editor);
+    const add = () => (inserter === 'team' ? adding.mutate.add({ to: 'Acme' }) : adding.mutate.addThere({ space: 'team', to: 'Acme' }));
+    const setSum = (id: number) =>
+      (editor === 'team' ? editing.mutate.setSum({ id, sum: 900 }) : editing.mutate.setSumThere({ space: 'team', id, sum: 900 }));
+    await comeBack(add());
+    const backup = await stage.backUp();
+    await decided(add());
+    await decided(editing.mutate.useTag('last commit'));
+    annsDevice.goOffline();
+    const edits = [1, 2].map(setSum);
+    await expect.poll(() => invoicesIn(ben)).toHaveLength(2);
+    await stage.restore(backup, ...flags);
+    await expect.poll(() => invoicesIn(ben), PATIENT).toHaveLength(1);
+    await decided(ben.mutate.add({ to: 'Bolt' }));
+    return { ben, editing, outcomes: await Promise.all(edits.map(comeBack)) };
+  }
+
+  test("leaves a teammate's row alone", async () => {
+    const { ben, outcomes } = await editAfterLoss();
+
+    expect(outcomes).toEqual([APPLIED, NOT_INSERTED]);
+    expect(await invoicesIn(ben)).toEqual(['1 Acme 900', '2 Bolt 0']);
+  });
+
+  test("is a conflict if it changes a teammate's row in a recovery", async () => {
+    const { editing } = await editAfterLoss('--recover');
+
+    await expect.poll(() => editing.conflicts).toMatchObject([{ args: { id: 2 }, changed: 'order' }]);
+  });
+});
+
+test("a copied device edits no teammate's row from a space of another partition", async () => {
+  const homes = ['home-1', 'home-2', 'home-3'];
+  const stage = await Stage.start(app, { kind: 'partitions' });
+  const open = (store: string, offline = false) => stage.device('ann', { storage: file(stage.path(store)), offline });
+  const first = await open('original');
+  for (const name of ['team', ...homes]) await decided((await first.open(name)).mutate.useTag('first commit'));
+  await first.close();
+  cpSync(stage.path('original'), stage.path('copy'), { recursive: true });
+
+  const copy = await open('copy', true);
+  (await copy.open('team')).mutate.add({ to: 'Acme' });
+  const edits: Receipt[] = [];
+  for (const name of homes) edits.push((await copy.open(name)).mutate.setSumThere({ space: 'team', id: 1, sum: 900 }));
+  // This update has the same ID as the copy's insert, and goes as its author expects.
+  const originals = await (await open('original')).open('team');
+  await decided(originals.mutate.addNote({ id: 'plan', to: 'Apex' }));
+  const bens = await (await stage.device('ben')).open('team');
+  await decided(bens.mutate.add({ to: 'Bolt' }));
+
+  copy.goOnline();
+  expect(await Promise.all(edits.map(decided))).toEqual(homes.map(() => NOT_INSERTED));
+  expect(await invoicesIn(bens)).toEqual(['1 Bolt 0', '2 Acme 0']);
 });

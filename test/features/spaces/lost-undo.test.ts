@@ -1,7 +1,7 @@
 /** A restored server has lost an update, which its author had undone. */
 import { defineApp, mutation, table } from '@oxbow/sdk';
 import { describe, expect, test } from 'vitest';
-import { z } from 'zod';
+import * as z from 'zod';
 import { PATIENT, Stage } from '../../shared/stage/stage.js';
 
 const Counter = z.object({ id: z.string(), total: z.int() });

@@ -3,7 +3,7 @@ import { defineApp, memory, mutation, table, unchecked, type Receipt } from '@ox
 import { fetchQuery, query } from '@oxbow/sdk/queries';
 import type { Row } from '@oxbow/sdk/internal';
 import { describe, expect, test } from 'vitest';
-import { z } from 'zod';
+import * as z from 'zod';
 import { PATIENT, Stage } from '../../shared/stage/stage.js';
 
 const Job = z.object({ id: z.string(), title: z.string().optional() });

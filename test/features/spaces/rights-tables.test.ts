@@ -1,7 +1,7 @@
 /** The tables in `access.tables` can't be changed without a rule, however a mutation writes. */
 import { defineApp, mutation, table, unchecked, type Tx } from '@oxbow/sdk/node';
 import { describe, expect, test } from 'vitest';
-import { z } from 'zod';
+import * as z from 'zod';
 import { PATIENT, Stage } from '../../shared/stage/stage.js';
 
 const tables = {

@@ -1,7 +1,7 @@
 /** An app whose mutations check nothing, so that only its constraints keep order. */
 import { defineApp, mutation, reject, table, withServerRules } from '@oxbow/sdk';
 import { coordination, enqueue } from '@oxbow/sdk/backend';
-import { z } from 'zod';
+import * as z from 'zod';
 
 const Booking = z.object({ id: z.string(), room: z.string(), hour: z.number(), isPaid: z.boolean().optional() });
 

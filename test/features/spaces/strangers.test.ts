@@ -7,7 +7,7 @@ import {
 } from '@oxbow/sdk/workspaces';
 import { testServer } from '@oxbow/server/testing';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { z } from 'zod';
+import * as z from 'zod';
 import { Stage, type ServerKind } from '../../shared/stage/stage.js';
 import { endOf } from './workspace-site.js';
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { defineApp, mutation, table } from '@oxbow/sdk/node';
 import { describe, expect, test } from 'vitest';
-import { z } from 'zod';
+import * as z from 'zod';
 import { BackupReader, verifyBackup } from '../../../packages/server/src/backup/backup-file.js';
 import { Stage } from '../../shared/stage/stage.js';
 

@@ -252,16 +252,16 @@ describe.each(['a single server', 'partitions'] as const)('a put in another spac
   });
 });
 
-describe('a put of a pending row is rejected if it would erase a value that the server has written', () => {
+describe('a put of a pending row keeps a value that the server has written', () => {
   const NEW = { id: 'b', title: 'new' };
 
-  test('in `server.after`, and so are the puts that follow it', async () => {
+  test('in `server.after`, and so do the puts that follow it', async () => {
     const { anns, ben, bens } = await office();
     bens.mutate.create(NEW);
     for (const title of ['newer', 'newest']) bens.mutate.save({ ...NEW, title });
     await comeBack(ben, bens);
-    expect(codesIn(bens)).toEqual(['changed-meanwhile', 'changed-meanwhile']);
-    expect(await onServer(anns, 'b')).toEqual({ ...NEW, rank: 7 });
+    expect(codesIn(bens)).toEqual([]);
+    expect(await onServer(anns, 'b')).toEqual({ ...NEW, title: 'newest', rank: 7 });
   });
 
   test('by running the insert on other rows', async () => {
@@ -270,8 +270,8 @@ describe('a put of a pending row is rejected if it would erase a value that the 
     bens.mutate.save({ ...NEW, rank: 1, title: 'newer' });
     await anns.mutate.append({ id: 'c', title: '' }).until('decided');
     await comeBack(ben, bens);
-    expect(codesIn(bens)).toEqual(['changed-meanwhile']);
-    expect(await onServer(anns, 'b')).toEqual({ ...NEW, rank: 2 });
+    expect(codesIn(bens)).toEqual([]);
+    expect(await onServer(anns, 'b')).toEqual({ ...NEW, title: 'newer', rank: 2 });
   });
 
   test('even if the put undoes a later change', async () => {
@@ -279,17 +279,40 @@ describe('a put of a pending row is rejected if it would erase a value that the 
     bens.mutate.create(NEW);
     bens.mutate.rename({ ...NEW, title: 'newer' }).undo();
     await comeBack(ben, bens);
-    expect(codesIn(bens)).toEqual(['changed-meanwhile']);
-    expect(await onServer(anns, 'b')).toMatchObject({ rank: 7 });
+    expect(codesIn(bens)).toEqual([]);
+    expect(await onServer(anns, 'b')).toEqual({ ...NEW, rank: 7 });
   });
 
   test('even if the put comes from another space', async () => {
-    const { ben, bens } = await office({ kind: 'partitions' });
+    const { anns, ben, bens } = await office({ kind: 'partitions' });
     const home = await ben.open('home-1');
     bens.mutate.create(NEW);
     home.mutate.saveIn({ space: 'team', job: { ...NEW, title: 'newer' } });
     await comeBack(ben, home);
-    expect(codesIn(home)).toEqual(['changed-meanwhile']);
+    expect(codesIn(home)).toEqual([]);
+    expect(await onServer(anns, 'b')).toEqual({ ...NEW, title: 'newer', rank: 7 });
+  });
+
+  test.for([
+    { change: 'sets', row: { ...NEW, rank: 5 } },
+    { change: 'removes', row: NEW },
+  ])('unless the put $change that field', async ({ row }) => {
+    const { anns, ben, bens } = await office();
+    bens.mutate.create({ ...NEW, rank: 1 });
+    bens.mutate.save(row);
+    await comeBack(ben, bens);
+    expect(codesIn(bens)).toEqual([]);
+    expect(await onServer(anns, 'b')).toEqual(row);
+  });
+
+  test('but is still rejected if a teammate has written the value', async () => {
+    const { anns, ben, bens } = await office();
+    bens.mutate.rename({ ...OLD, title: 'first' });
+    bens.mutate.save({ ...OLD, title: 'second' });
+    await anns.mutate.tick('a').until('decided');
+    await comeBack(ben, bens);
+    expect(codesIn(bens)).toEqual(['changed-meanwhile']);
+    expect(await onServer(anns)).toEqual({ ...OLD, title: 'first', isDone: true });
   });
 });
 

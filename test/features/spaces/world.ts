@@ -189,6 +189,8 @@ export class Device {
       wakeAt: (atMs) => { this.#wakeAtMs = atMs; },
       endTurnSoon: () => { this.#isTurnAsked = true; },
       unsettled: () => undefined,
+      conflicted: () => undefined,
+      saved: () => undefined,
       report: (error) => this.reports.push(error),
     };
   }

@@ -167,6 +167,26 @@ test('a new constraint is reported, and a backup shows the rows that break it in
   expect(await check('--from', sound)).toEqual(ends(1, /^1 row .* would break the unique index 'byText':\n.*id 'n1' in the space 'team'/));
 });
 
+test('a backup shows the rows that a function in `constraints` refuses, among those of their own space', async () => {
+  const stage = await Stage.start(fillingApp());
+  const ann = await stage.device('ann');
+  for (const [space, count] of [['full', 3], ['light', 2], ['other', 2]] as const) {
+    await (await ann.open(space)).mutate.fill({ from: 0, count, text: 'a' }).until('decided');
+  }
+  const backup = await stage.backUp();
+  const { edit, check } = checkedProject();
+  await check('--update');
+  const withRule = (rule: string) => edit({ options: `constraints: { note: (tx, { before, after }) => ${rule} },` });
+
+  withRule("after.id !== 'n0' || tx.note.all().length <= 2");
+  expect(await check('--from', backup)).toEqual(ends(1,
+    /^1 row of the table 'note' would break its function.*\n {2}- id 'n0' in the space 'full': the function rejects it with 'check-failed'\n/));
+  withRule('after.missing.length > 0');
+  expect(await check('--from', backup)).toEqual(ends(1, /^7 rows .*the function throws \(Cannot read/s));
+  withRule('before.text === after.text && after.text === tx.user');
+  expect(await check('--from', backup, '--update')).toEqual(ends(0, 'Recorded'));
+});
+
 test('a step is tried only on the rows that still need it, including one for which it has failed', async () => {
   const stage = await Stage.start(fillingApp());
   const ann = await stage.device('ann');

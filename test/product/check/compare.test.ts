@@ -1,10 +1,10 @@
 /**
  * The comparison behind `oxbow check`, with Zod. libraries.long.test.ts has the other libraries.
  */
-import { defineApp, mutation, table, unchecked } from '@oxbow/sdk';
+import { caseless, defineApp, mutation, table, unchecked } from '@oxbow/sdk';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { z } from 'zod';
+import * as z from 'zod';
 import * as mini from 'zod/mini';
 import { z as zod3 } from 'zod/v3';
 import { base } from '../../../packages/create-oxbow/template/src/app/base.js';
@@ -46,6 +46,20 @@ describe('the comparison', () => {
       .toEqual([expect.stringContaining('a function in `constraints`')]);
     expect(problemsBetween(was, appOf({ job: jobs('byName'), task: jobs('byTitle') }))).toEqual([]);
     expect(problemsBetween(was, appOf({ job: table<Job>({ key: 'id' }) }))).toEqual([]);
+  });
+
+  test('reports a unique index that begins to ignore case or stops exempting rows, but not the reverse', () => {
+    type Job = { id: string; title: string; isRemoved: boolean };
+    const appOf = (ignoresCase: boolean, exemption: { unless?: 'isRemoved' } = {}) => {
+      const indexes = { byTitle: [ignoresCase ? caseless('title') : 'title'] } as const;
+      const job = table<Job>({ key: 'id', indexes, unique: [{ index: 'byTitle', ...exemption }] });
+      return defineApp({ name: 'jobs', version: 1, tables: { job }, mutations: {} });
+    };
+    const loose = appOf(false, { unless: 'isRemoved' });
+    expect(problemsBetween(appOf(false), appOf(true))).toEqual([expect.stringContaining("'unique:caseless(title)'")]);
+    expect(problemsBetween(loose, appOf(false))).toEqual([expect.stringContaining("'unique:title'")]);
+    expect(problemsBetween(appOf(true), loose)).toEqual([]);
+    expect(problemsBetween(loose, loose)).toEqual([]);
   });
 
   test('lets a mutation without arguments get optional ones', () => {

@@ -3,7 +3,7 @@ import { defineApp, mutation, table } from '@oxbow/sdk';
 import type { AppDefinition } from '@oxbow/sdk/internal';
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { expect, test } from 'vitest';
-import type { z as Zod } from 'zod';
+import type * as Zod from 'zod';
 import { uncheckedChanges } from '../../../packages/server/src/cli/check/advice.js';
 import { compareReleases } from '../../../packages/server/src/releases/compare.js';
 import { releaseIn, textOf } from '../../../packages/server/src/releases/release-file.js';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { defineApp, mutation, table } from '@oxbow/sdk';
 import type { Row } from '@oxbow/sdk/internal';
 import { describe, expect, test } from 'vitest';
-import { z } from 'zod';
+import * as z from 'zod';
 import { rowToStore, Sources } from '../../../packages/sdk/src/model/rows/stored-values.js';
 import { unrecordedParts } from '../../../packages/server/src/releases/release-file.js';
 import { describeRelease } from '../../../packages/server/src/releases/release.js';
@@ -13,7 +13,7 @@ import { fetchedPackages } from '../install/fetched-packages.js';
 import { appWith, described, problemsBetween, recorded, testEdits, zodLibrary } from './edits.js';
 
 const load = createRequire(fetchedPackages(join(import.meta.dirname, '../../../.tmp/schema-libraries'), {
-  arktype: '3.0.7', valibot: '1.6.0', '@valibot/to-json-schema': '1.8.1', zod: '4.2.0',
+  arktype: '3.0.11', valibot: '1.6.0', '@valibot/to-json-schema': '1.8.1', zod: '4.2.0',
 }));
 const lowercase = (title: string): string => title.toLowerCase();
 const isFilled = (title: string): boolean => title !== '';

@@ -4,7 +4,7 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { defineApp, mutation, table } from '@oxbow/sdk';
-import { z } from 'zod';
+import * as z from 'zod';
 import { appSource, newProject } from '../dev/project.js';
 
 export const BIN = join(import.meta.dirname, '../../../packages/server/bin/oxbow.js');

@@ -1,7 +1,7 @@
 /** Which findings keep a server from starting. */
 import type { AppDefinition } from '@oxbow/sdk/internal';
 import { expect, test } from 'vitest';
-import { z } from 'zod';
+import * as z from 'zod';
 import { nameOf } from '../../../packages/server/src/releases/finding.js';
 import { verdictOn } from '../../../packages/server/src/releases/refusal.js';
 import {

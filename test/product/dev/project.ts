@@ -28,7 +28,7 @@ export const appSource = (
   { version = 1, options = '', fields = '', table = '', tables = '', names = ['add'] }: AppParts = {},
 ): string => `import { defineApp, mutation, table } from '@oxbow/sdk';
 import { query } from '@oxbow/sdk/queries';
-import { z } from 'zod';
+import * as z from 'zod';
 import { mark } from './mark';
 
 const Note = z.object({ id: z.string(), text: z.string(), ${fields} });

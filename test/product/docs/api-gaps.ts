@@ -7,7 +7,7 @@ const WITHOUT_PAGE: readonly string[] = [
   // Constraints that TypeScript checks an app, a conflict, a space or a `tx` against.
   'AppDefinition', 'Attempt', 'MembersTx', 'SpaceWith', 'TableAmong', 'Tables', 'TxCore',
   // Records of the protocol and of the storage, which apps at most pass on or print.
-  'Context', 'FlowTotals', 'LedgerLine', 'PlaceOfUpdate', 'Remains', 'Revocations', 'Statement',
+  'Context', 'FlowTotals', 'PlaceOfUpdate', 'Statement',
   // The sources of unions of strings, whose values the comment of each union lists.
   'Needs', 'Open', 'WHY_MISSING', 'WHY_WITHHELD',
 ];

@@ -97,6 +97,7 @@ export async function writeApiPages(out: string): Promise<Gaps> {
   };
   const typedoc = await Application.bootstrapWithPlugins(options, [new TSConfigReader()]);
   typedoc.converter.on(Converter.EVENT_CREATE_DECLARATION, takeOwnComment, 1);
+  typedoc.converter.on(Converter.EVENT_RESOLVE_BEGIN, removeInternals);
   const project = await typedoc.convert();
   if (project === undefined) throw new Error('TypeDoc could not read the entries.');
   for (const module of project.children ?? []) {
@@ -127,13 +128,19 @@ function takeOwnComment(context: Context, one: DeclarationReflection): void {
   else one.comment = comment;
 }
 
-/** Removes what apps never use, and puts the usual form of an overloaded function first. */
-function tidy(project: ProjectReflection): void {
+/** This must run before TypeDoc sorts the members into groups, from which it writes the pages. */
+function removeInternals({ project }: Context): void {
   for (const one of Object.values(project.reflections)) {
     // Apps construct none of the classes but errors and stores.
     const isConstructor = one.name === 'constructor' && !/Error|Store/.test(one.parent?.name ?? '');
     const isInternal = INTERNAL_MEMBER.test(`${one.parent?.name}.${one.name}`);
     if (isConstructor || isInternal) project.removeReflection(one);
+  }
+}
+
+/** Shortens long types, and puts the usual form of an overloaded function first. */
+function tidy(project: ProjectReflection): void {
+  for (const one of Object.values(project.reflections)) {
     if (one.name === '__namedParameters') one.name = 'options';
     const shortType = SHORT_TYPES.get(one.name);
     if (shortType !== undefined && (one.isSignature() || (one.isDeclaration() && one.type))) {

@@ -28,7 +28,7 @@ test('the examples of the guides to writing an app have no type errors', () => {
   const program = ts.createProgram(files.map(({ name }) => join(folder, name)), {
     target: ts.ScriptTarget.ES2023, module: ts.ModuleKind.ESNext,
     moduleResolution: ts.ModuleResolutionKind.Bundler, customConditions: ['oxbow-source'],
-    lib: ['lib.es2023.d.ts', 'lib.dom.d.ts', 'lib.dom.iterable.d.ts', 'lib.dom.asynciterable.d.ts'],
+    lib: ['lib.es2023.d.ts', 'lib.esnext.temporal.d.ts', 'lib.dom.d.ts', 'lib.dom.iterable.d.ts', 'lib.dom.asynciterable.d.ts'],
     strict: true, skipLibCheck: true, noEmit: true, jsx: ts.JsxEmit.ReactJSX, types: ['node'],
     allowImportingTsExtensions: true,
   });

@@ -25,7 +25,7 @@ const run = (file: string): Promise<{ stdout: string; stderr: string }> =>
 test('each example of the guides to writing an app prints what its page says', async () => {
   const printing = appGuideFiles.filter(({ output }) => output !== '');
   expect(printing.map(({ name }) => name)).toEqual([
-    'try.ts', 'filter.ts', 'pages.ts', 'count.ts', 'tags.ts', 'changes.ts', 'move.ts', 'rooms.ts', 'chores.ts',
+    'try.ts', 'day.ts', 'filter.ts', 'pages.ts', 'count.ts', 'tags.ts', 'changes.ts', 'move.ts', 'rooms.ts', 'chores.ts',
   ]);
   // One process runs them all, because loading the SDK takes longer than an example.
   writeFileSync(join(folder, 'all.mjs'), printing.map(({ name }) => `await import('./${name}');`).join('\n'));

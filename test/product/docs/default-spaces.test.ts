@@ -1,7 +1,6 @@
 /** `--default-spaces` refuses doubtful patterns, but never one that we hand out ourselves. */
-import { readFileSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import { workspaceRights } from '@oxbow/sdk/workspaces';
-import { globSync } from 'tinyglobby';
 import { describe, expect, test } from 'vitest';
 import { SITES } from '../../../packages/examples/inspections/src/model/spaces.js';
 import { DefaultSpaces } from '../../../packages/server/src/drivers/tokens/default-spaces.js';

@@ -11,7 +11,7 @@ const read = (page: string): string => readFileSync(new URL(page, root), 'utf8')
 const bare = (code: string): string => code.replace(/(^|\s)\/\/.*$/gm, '');
 
 /** All examples in the docs that open a replica in IndexedDB, with the name of their page. */
-const examples = pages.flatMap((page) => [...read(page).matchAll(/```tsx?\n([\s\S]*?)```/g)]
+const examples = pages.flatMap((page) => [...read(page).matchAll(/```[jt]sx?\n([\s\S]*?)```/g)]
   .map(([, code = '']) => ({ page, code }))
   .filter(({ code }) => ['openReplica({', 'indexedDb('].every((call) => bare(code).includes(call))));
 

@@ -3,9 +3,12 @@
  * prints.
  */
 import type { Command, Option } from 'commander';
+import { loadCommands } from '../../../packages/server/src/cli/commands.js';
 import { oxbowCommand } from '../../../packages/server/src/cli/main.js';
 import { tableOf } from './table.js';
 import { wrapped } from './wrapped.js';
+
+const commands = await loadCommands();
 
 export const flagsPage = (): string => `# Commands and flags
 
@@ -22,7 +25,7 @@ Every flag can come from the environment variable beside it.
 - Several values are separated by commas or white space, so none of them can contain either.
 - \`OXBOW_PORT=tcp://…\` is ignored. Kubernetes sets it if a service has the name \`oxbow\`.
 
-${oxbowCommand().commands.flatMap(sectionsOf).join('\n\n')}
+${oxbowCommand(commands).commands.flatMap(sectionsOf).join('\n\n')}
 
 <!-- Written by \`npm run docs\` from packages/server/src/cli. Change it there. -->
 `;

@@ -66,7 +66,7 @@ function compiledSolid(source: string, filename: string): string {
     transformSync(source: string, options: object): { code: string };
   };
   // Babel compiles only the JSX, and leaves the types for esbuild to remove.
-  return babel.transformSync(source, { filename, presets: ['solid'], parserOpts: { plugins: ['jsx', 'typescript'] } }).code;
+  return babel.transformSync(source, { filename, plugins: ['@solidjs/babel-plugin'], parserOpts: { plugins: ['jsx', 'typescript'] } }).code;
 }
 
 const COMPILERS: Partial<Record<Recipe, BuildOptions>> = {
@@ -78,7 +78,7 @@ const COMPILERS: Partial<Record<Recipe, BuildOptions>> = {
 };
 
 /** Bundles `entry`, which is the text of a module in the project's folder, for a browser. */
-export async function bundled(recipe: Recipe, folder: string, entry: string, options: BuildOptions = {}): Promise<string> {
+export async function bundled(recipe: Recipe, folder: string, entry: string): Promise<string> {
   const { outputFiles = [] } = await build({
     stdin: { contents: entry, resolveDir: folder },
     bundle: true, write: false, format: 'esm', platform: 'browser', target: 'es2022', logLevel: 'error',
@@ -87,7 +87,7 @@ export async function bundled(recipe: Recipe, folder: string, entry: string, opt
       'process.env.NODE_ENV': '"development"',
       __VUE_OPTIONS_API__: 'true', __VUE_PROD_DEVTOOLS__: 'false', __VUE_PROD_HYDRATION_MISMATCH_DETAILS__: 'false',
     },
-    ...COMPILERS[recipe], ...options,
+    ...COMPILERS[recipe],
   });
   return outputFiles.map(({ text }) => text).join('');
 }
@@ -96,10 +96,10 @@ export async function bundled(recipe: Recipe, folder: string, entry: string, opt
  * Bundles `entry`, and loads it into this process. The caller says what it exports, and opens its
  * own replica, because that of the recipes needs a browser's locks and IndexedDB.
  */
-export async function loaded<T>(recipe: Recipe, entry: string, options?: BuildOptions): Promise<T> {
+export async function loaded<T>(recipe: Recipe, entry: string): Promise<T> {
   const folder = projectOf(recipe);
   const file = join(folder, 'bundle.mjs');
-  writeFileSync(file, await bundled(recipe, folder, entry, options));
+  writeFileSync(file, await bundled(recipe, folder, entry));
   // reason: the caller has written the exports in `entry`.
   return await import(/* @vite-ignore */ file) as T;
 }

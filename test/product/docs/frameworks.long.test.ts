@@ -125,7 +125,7 @@ test('the code examples of the docs have no type errors', () => {
     if (recipe === 'Vue') writeFileSync(join(folder, 'vue.d.ts'), "declare module '*.vue';");
     const paths = readdirSync(folder).filter((name) => /\.tsx?$/.test(name)).map((name) => join(folder, name));
     for (const path of recipe === 'Solid' ? paths : []) {
-      writeFileSync(path, `/** @jsxImportSource solid-js */\n${readFileSync(path, 'utf8')}`);
+      writeFileSync(path, `/** @jsxImportSource @solidjs/web */\n${readFileSync(path, 'utf8')}`);
     }
     return paths;
   });
@@ -154,13 +154,12 @@ function pageOfInstalling(): string {
   return join(folder, 'main.ts');
 }
 
-test.each(['solid-js', 'solid-js-2'])('with %s, the binding follows a signal that its first run has not read, and ends with its owner', async (name) => {
+test('the binding for Solid follows a signal that its first run has not read, and ends with its owner', async () => {
   type Binding = typeof Solid & {
     createLive<T>(team: () => Space<typeof app>, query: (tx: ReadTx<typeof app>) => T): Solid.Accessor<T>;
   };
-  const alias = name === 'solid-js' ? {} : { 'solid-js': name };
   const { createLive, createMemo, createRoot, createSignal } =
-    await loaded<Binding>('Solid', "export * from './live.ts'; export * from 'solid-js';", { alias });
+    await loaded<Binding>('Solid', "export * from './live.ts'; export * from 'solid-js';");
   const replica = await openReplica({ app, storage: memory(), offline: true });
   onTestFinished(() => replica.close({ discard: true }));
   const team = await replica.open('team');
@@ -174,7 +173,7 @@ test.each(['solid-js', 'solid-js-2'])('with %s, the binding follows a signal tha
   });
   await team.mutate.add({ id: 'z', title: 'Music' }).until('saved');
   setTitle('Music');
-  // Solid 2 applies changes in a microtask.
+  // Solid applies changes in a microtask.
   await expect.poll(() => seen.at(-1)).toEqual(['z']);
   dispose();
   for (const { value: live } of opened.mock.results) expect(() => live.get()).toThrow('was closed');

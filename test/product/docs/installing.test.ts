@@ -20,7 +20,7 @@ const [, MAIN = ''] = /```ts\n(\/\/ main\.ts\n.*?)```/s.exec(page) ?? [];
 
 /** The arguments that the page gives to a program. */
 function argsOf(program: string): string[] {
-  const [, args] = new RegExp(`^node_modules/.bin/${program} (.*)$`, 'm').exec(page) ?? [];
+  const [, args] = new RegExp(`^${program} (.*)$`, 'm').exec(page) ?? [];
   if (args === undefined) throw new Error(`The page does not run ${program}.`);
   return args.split(' ');
 }
@@ -36,7 +36,7 @@ async function firstApp() {
   save('package.json', '{"type":"module"}');
   save('app.ts', APP);
 
-  const oxbow = [join(root, 'packages/server/bin/oxbow.js'), ...argsOf('oxbow'), '--port', '0'];
+  const oxbow = [join(root, 'packages/server/bin/oxbow.js'), ...argsOf('node_modules/.bin/oxbow'), '--port', '0'];
   const server = spawn(process.execPath, oxbow, { cwd });
   const ended = once(server, 'close');
   onTestFinished(async () => {
@@ -52,7 +52,7 @@ async function firstApp() {
   function main(from = '', to = ''): string[] {
     for (const text of [from, ':8787/']) expect(MAIN).toContain(text);
     save('main.ts', MAIN.replace(':8787/', `:${port}/`).replace(from, to));
-    return [join(root, 'node_modules/tsx/dist/cli.mjs'), ...argsOf('tsx')];
+    return argsOf('node');
   }
   async function outputOf(args: string[]): Promise<string> {
     const { stdout, stderr } = await run(process.execPath, args, { cwd, env: { ...process.env, FORCE_COLOR: '0' } });

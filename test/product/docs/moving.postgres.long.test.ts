@@ -6,7 +6,7 @@ import { isDeepStrictEqual, promisify } from 'node:util';
 import { defineApp, memory, openReplica, server, table } from '@oxbow/sdk/node';
 import { homeSpace, workspaceSpace } from '@oxbow/sdk/workspaces';
 import { expect, onTestFinished, test } from 'vitest';
-import { z } from 'zod';
+import * as z from 'zod';
 import { giveThrough, importFile } from '../../../packages/server/src/cli/import/import-file.js';
 import { PostgresServer, query } from '../../../packages/server/src/engine/postgres/testing/postgres-server.js';
 import { root } from './examples.js';

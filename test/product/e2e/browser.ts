@@ -10,12 +10,16 @@ import { build } from 'esbuild';
 import { chromium } from 'playwright-core';
 import type { Browser, BrowserContext } from 'playwright-core';
 import { findBrowsers, findHeadlessChromium } from '../../../scripts/browsers.mjs';
+import { backendFlag, type Backend } from './backends.js';
 
 /** Runs without a window, and without services that need the internet. */
-export const FLAGS = [
+export const flagsFor = (backend: Backend, ...features: string[]): string[] => [
   '--headless', '--no-sandbox', '--disable-gpu', '--disable-quic', '--no-first-run',
   '--disable-background-networking', '--disable-component-update', '--disable-sync',
+  backendFlag(backend, ...features),
 ];
+
+export const FLAGS = flagsFor('SQLite');
 
 export const CONNECTABLE_FLAGS = [
   ...FLAGS, '--allow-loopback-in-peer-connection', '--use-fake-device-for-media-stream',
@@ -86,10 +90,11 @@ export async function allowConnections(context: BrowserContext): Promise<void> {
  * Playwright turns off by default.
  */
 export function launchProfile(
-  executablePath: string, folder: string, { keepsPages = false } = {},
+  executablePath: string, folder: string,
+  { keepsPages = false, backend = 'SQLite' }: { keepsPages?: boolean; backend?: Backend } = {},
 ): Promise<BrowserContext> {
   return chromium.launchPersistentContext(folder, {
-    executablePath, args: FLAGS,
+    executablePath, args: flagsFor(backend),
     ...(keepsPages && { ignoreDefaultArgs: ['--disable-back-forward-cache'] }),
   });
 }

@@ -173,6 +173,10 @@ describe.runIf(chromium !== undefined)('the demo', () => {
 
     await visitor.press('next act');
     await visitor.reads('have a direct connection');
+    for (const who of BOTH) {
+      await expect.poll(() => visitor.at(who, 'bell').getAttribute('data-count'), PATIENCE).toBe('0');
+      expect(await visitor.at(who, 'toast').count()).toBe(0);
+    }
     expect(visitor.sockets).toBe(2);
     await visitor.press('Switch the server off');
     await expect.poll(() => visitor.sockets, PATIENCE).toBe(0);

@@ -66,6 +66,35 @@ describe.runIf(chromium !== undefined)('the import of calendar files', () => {
     expect([...ann.errors, ...bob.errors]).toEqual([]);
   });
 
+  it('lists a date that was cancelled here, and books it again only with a tick', async () => {
+    const ann = await first('ann');
+    async function chooseCourse(): Promise<void> {
+      const text = 'BEGIN:VEVENT\nUID:a\nSUMMARY:Course\nLOCATION:Kiln\nDTSTART:20270616T100000\nDURATION:PT1H\nRRULE:FREQ=WEEKLY;COUNT=3\nEND:VEVENT';
+      await ann.at('import').click();
+      await ann.at('import-file').setInputFiles({ name: 'course.ics', mimeType: 'text/calendar', buffer: Buffer.from(text) });
+      await ann.at('import-count').waitFor();
+    }
+    async function importIt(report: string): Promise<void> {
+      await ann.at('import-start').click();
+      await expect.poll(() => ann.at('import-done').textContent()).toContain(report);
+      await ann.page.keyboard.press('Escape');
+    }
+    await chooseCourse();
+    await importIt('3 bookings added');
+    await ann.press('Course', 'Delete');
+    await ann.at('confirm-cancel').click();
+
+    await chooseCourse();
+    expect(await ann.at('import-cancelled-here').textContent()).toMatch(/^1 event was cancelled in this calendar\.CourseWed,? 16 Jun/);
+    expect(await ann.barriers()).toEqual([]);
+    await importIt('Nothing was added.2 events were imported before.1 event stays cancelled.');
+    await chooseCourse();
+    await ann.at('import-restore').check();
+    await importIt('1 booking added');
+    await ann.seesBooking('Course', 'committed');
+    expect(ann.errors).toEqual([]);
+  });
+
   it('says why a ZIP file, an answer to an invitation and events with one uid are not booked', async () => {
     const ann = await first('ann', { timezoneId: 'Europe/Berlin' });
     const told = [

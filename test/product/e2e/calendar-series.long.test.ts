@@ -185,6 +185,62 @@ describe.runIf(chromium !== undefined)('series in the calendar', () => {
     expect(ann.errors).toEqual([]);
   });
 
+  it('an extension goes on after the last date, even if that was cancelled', async () => {
+    const ann = await annWithSeries();
+    const dates = ann.page.locator('[data-testid=booking][data-title="Stand-up"]');
+    await dates.last().press('Delete');
+    await expect.poll(() => dates.count()).toBe(4);
+    await dates.first().click();
+    await ann.at('extend-series').click();
+    await ann.at('field-times').fill('2');
+    expect(await ann.at('extend-dialog').textContent()).toMatch(/ends on Fri,? 18 Jun( 2027)?, not counting moves and cancellations\./);
+    expect(await ann.at('dates').textContent()).toMatch(/^2 dates from Mon,? 21 Jun( 2027)? until Tue,? 22 Jun( 2027)?$/);
+    await shoot(ann, 'extend');
+    await ann.at('save-extension').click();
+    await says(ann, '“Stand-up” extended by 2 dates.');
+    await shows(ann, ['Mon', 'Tue', 'Wed', 'Thu'].map((day) => `${day} 9 Stand-up`));
+    expect(ann.errors).toEqual([]);
+  });
+
+  it('a series that is handed over from its middle still repeats until its last date', async () => {
+    const ann = await annWithSeries();
+    await (await arrive('bob')).inSync();
+    const dates = ann.page.locator('[data-testid=booking][data-title="Stand-up"]');
+    await dates.nth(2).click();
+    await ann.at('change-organiser').click();
+    await ann.at('field-organiser').selectOption('bob');
+    await shoot(ann, 'hand-over');
+    await ann.at('save-organiser').click();
+    await dates.first().click();
+    expect(await ann.at('booking-details').textContent()).toMatch(/Repeats until Fri,? 18 Jun/);
+    await ann.at('cancel-booking').click();
+    expect(await ann.at('booking-details').textContent())
+      .toMatch(/4 more until Fri,? 18 Jun( 2027)?\)\. The dates that have another organiser will stay\./);
+    await shoot(ann, 'handed-over');
+    await ann.at('cancel-following').click();
+    await shows(ann, ['Wed', 'Thu', 'Fri'].map((day) => `${day} 9 Stand-up`));
+    expect(ann.errors).toEqual([]);
+  });
+
+  it('the form stays open if a date can’t become private because of its agenda, and names that date', async () => {
+    const ann = await annWithSeries();
+    await open(ann, 2);
+    await ann.at('open-agenda').click();
+    await ann.at('agenda-text').pressSequentially('Budget');
+    await ann.inSync();
+    await open(ann, 0);
+    await ann.at('field-private').check();
+    await ann.at('save-booking').click();
+    await ann.at('change-following').click();
+    expect(await ann.at('booking-dialog').locator('[role=alert]').textContent())
+      .toMatch(/^The team can read the agenda of Wed,? 16 Jun( 2027)?\. Delete that text to make these dates private\.$/);
+    await shoot(ann, 'private');
+    await shows(ann, ['Mon', 'Tue', 'Wed', 'Thu', 'Fri'].map((day) => `${day} 9 Stand-up`));
+    await ann.page.setViewportSize({ width: 390, height: 800 });
+    await shoot(ann, 'private-narrow');
+    expect(ann.errors).toEqual([]);
+  });
+
   it('a checkbox books the whole day', async () => {
     const ann = await annWithSeries();
     await ann.at('new-booking').click();

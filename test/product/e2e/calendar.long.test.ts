@@ -382,7 +382,7 @@ describe.runIf(chromium !== undefined)('the shared calendar', () => {
       .setInputFiles({ name: 'others.ics', mimeType: 'text/calendar', buffer: Buffer.from(others) });
     await ann.at('import-start').click();
     await expect.poll(() => ann.at('import-done').textContent())
-      .toContain('The room looks taken for 2 events');
+      .toMatch(/2 changes will probably be refused\. For example: \w+ is taken by .*\. You will be notified if the server refuses any\./);
     expect(await ann.isTold(0)).toEqual([]);
   });
 

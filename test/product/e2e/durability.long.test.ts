@@ -239,9 +239,9 @@ describe.runIf(chromium !== undefined)('a replica in a browser', () => {
     expect(wasAsked).toBe(false);
   });
 
-  test('reports that the file of a big update is lost, keeps the other updates, and never uses the lost update’s number again', async () => {
+  test('reports that LevelDB has lost the file of a big update, keeps the other updates, and never uses the lost update’s number again', async () => {
     const place = join(folder, 'profile');
-    const first = await launchProfile(chromium ?? '', place);
+    const first = await launchProfile(chromium ?? '', place, { backend: 'LevelDB' });
     const writer = await newTab(first);
     await writer.evaluate(() => durability.open('notes'));
     await writer.evaluate(() => durability.write(['a'], 'saved'));
@@ -253,7 +253,7 @@ describe.runIf(chromium !== undefined)('a replica in a browser', () => {
     expect(files).not.toHaveLength(0);
     for (const file of files) rmSync(join(file.parentPath, file.name));
     const url = await startServer();
-    const second = await launchProfile(chromium ?? '', place);
+    const second = await launchProfile(chromium ?? '', place, { backend: 'LevelDB' });
     const reader = await newTab(second);
     await reader.evaluate((to) => durability.open('notes', { server: to }), url);
     expect(await reader.evaluate(() => durability.reports())).toEqual(['store-damaged']);

@@ -4,6 +4,7 @@
  */
 import { indexedDb, openReplica, server, tabs, warnBeforeUnload } from '@oxbow/sdk';
 import type { Replica, Space, StorageHealth } from '@oxbow/sdk';
+import { keepOffline, type OfflineSpaces } from '@oxbow/sdk/offline';
 import { notes } from './notes-app.js';
 
 type App = typeof notes;
@@ -11,6 +12,7 @@ type App = typeof notes;
 const reports: string[] = [];
 let replica: Replica<App> | undefined;
 let space: Space<App> | undefined;
+let downloads: OfflineSpaces | undefined;
 
 export interface Opening {
   readonly server?: string;
@@ -41,6 +43,30 @@ const page = {
     await Promise.all(receipts.map((receipt) => receipt.until(stage)));
   },
 
+  /** Makes an update that becomes a conflict. */
+  refuse: async (id: string, text: string): Promise<void> => {
+    await mustSpace().mutate.refuse({ id, text }).until('decided');
+  },
+  conflicts: (): number => mustSpace().conflicts.length,
+
+  /** Like `write`, in another space, which is closed afterwards. */
+  writeIn: async (name: string, id: string, stage: 'saved' | 'committed', text = 'x'): Promise<void> => {
+    const other = await mustReplica().open(name, { wait: false });
+    await other.mutate.write({ id, text }).until(stage);
+    other.close();
+  },
+
+  countsIn: async (name: string): Promise<string[]> => (await mustReplica().open(name, { wait: false }))
+    .query((tx) => tx.count.all().map(({ id, value }) => `${id}:${value}`)),
+
+  keepOffline: (names: readonly string[]): void => {
+    downloads = keepOffline(mustReplica(), names);
+  },
+  downloaded: (): number => downloads?.get().available ?? 0,
+  downloadStall: (): string | undefined => downloads?.get().stalled?.code,
+
+  goOffline: (): void => mustReplica().goOffline(),
+
   /** How often each note was written. */
   counts: (view: 'tentative' | 'committed' = 'tentative'): string[] =>
     mustSpace().query((tx) => tx.count.all().map(({ id, value }) => `${id}:${value}`), { view }),
@@ -51,6 +77,7 @@ const page = {
   stalled: (): string | undefined => mustSpace().health.stalled?.code,
   pending: (): number => mustSpace().pending().length,
   damage: (): string | undefined => mustSpace().health.damage?.code,
+  damageText: (): string | undefined => mustSpace().health.damage?.message,
   keep: (): Promise<boolean> => mustReplica().keepStorage(),
   exportUnsynced: async (): Promise<string> =>
     new TextDecoder().decode(await mustReplica().exportUnsynced()),

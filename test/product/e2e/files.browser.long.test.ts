@@ -10,7 +10,7 @@ import { findBrowsers } from '../../../scripts/browsers.mjs';
 import { bytesFrom, randomFor } from '../../chance.js';
 import { album as app } from '../../features/files/album-app.js';
 import { bundleForPage } from './browser.js';
-import { ENGINES, SCENE_MS } from './engines/engines.js';
+import { SCENE_MS, STORING_ENGINES } from './engines/engines.js';
 import { launchFirefox } from './engines/firefox.js';
 import { SceneServer } from './engines/scene-server.js';
 import type { Profile, Tab } from './engines/tab.js';
@@ -46,7 +46,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true, maxRetries: 10 });
 });
 
-for (const engine of ENGINES) describe.runIf(engine.isHere)(`files in ${engine.name}`, () => {
+for (const engine of STORING_ENGINES) describe.runIf(engine.isHere)(`files in ${engine.name}`, () => {
   let profile: Profile;
   let tab: Tab;
 

@@ -4,23 +4,28 @@
  */
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Replica } from '@oxbow/sdk';
+import { files } from '@oxbow/sdk/files';
 import { acceptInvitation, createInvitation, foundWorkspace, homeSpace, workspaceSpace } from '@oxbow/sdk/workspaces';
 import { build } from 'esbuild';
-import type { Browser, Page } from 'playwright-core';
+import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import type starter from '../../../packages/create-oxbow/template/src/app/app.js';
 import { rightsOf, teamSpace } from '../../../packages/create-oxbow/template/src/app/base.js';
 import { exampleFilesOf, writeExamples } from '../docs/app-guides.js';
 import { root } from '../docs/examples.js';
 import {
-  add, becomeGuest, click, eachChange, found, inSettings, job, makeLink, mustShow, opened, press, pressAndAnswer, revokeLink,
-  setOffline, titles,
+  add, becomeGuest, click, eachChange, found, inSettings, job, makeLink, mustShow, opened, openSettings, press, pressAndAnswer,
+  removeMember, revokeLink, setOffline, shoot, stored, titles,
 } from '../install/starter-page.js';
 import { PATIENT, Stage } from '../../shared/stage/stage.js';
 import { chromiumFor, launchBrowser, servePage, type PageServer } from './browser.js';
 
 const chromium = chromiumFor('the forms of the starter');
 const ANN = JSON.stringify({ id: 'ann', name: 'Ann', email: '' });
+
+const STYLE = readFileSync(join(root, 'packages/create-oxbow/template/src/style.css'), 'utf8');
+const PHOTO = { name: 'hall.png', mimeType: 'image/png', buffer: readFileSync(join(root, 'docs/images/tutorial-table.png')) };
 
 const notices = (page: Page) => page.locator('.notices').getByRole('alert');
 const title = (page: Page) => page.getByLabel('Title', { exact: true });
@@ -46,12 +51,14 @@ async function bundleStarter(folder: string): Promise<string> {
   edit('app/forms.ts', "edit: 'edit',", "edit: 'edit', create: 'create',");
   edit('app/List.tsx', 'mutateOrThrow, ', 'mutateOrThrow, openForm, ');
   edit('app/List.tsx', '{jobId &&', '<button onClick={() => openForm(team, jobForm, uuid())}>New</button>{jobId &&');
-  edit('app/JobForm.tsx', 'jobForm, id)', "jobForm, id, { due: '2030-05-01' })");
+  edit('app/JobForm.tsx', 'inWords:', "initial: { due: '2030-05-01' }, inWords:");
+  edit('main.tsx', "import './style.css';", `document.head.append(Object.assign(document.createElement('style'), { textContent: ${JSON.stringify(STYLE)} }));
+    document.body.append(Object.assign(document.createElement('main'), { id: 'root' }));`);
   const worker = join(folder, 'no-worker.js');
   writeFileSync(worker, 'export const useRegisterSW = () => ({ needRefresh: [false] });');
   const { outputFiles } = await build({
     entryPoints: [join(folder, 'src/main.tsx')], bundle: true, write: false, format: 'esm', jsx: 'automatic',
-    loader: { '.css': 'empty' }, alias: { 'virtual:pwa-register/react': worker }, external: ['better-auth/*'],
+    alias: { 'virtual:pwa-register/react': worker }, external: ['better-auth/*'],
     conditions: ['oxbow-source'], define: { 'process.env.NODE_ENV': '"production"' }, logLevel: 'error',
   });
   return outputFiles[0]?.text ?? '';
@@ -96,12 +103,23 @@ describe.runIf(chromium !== undefined)('the starter', () => {
     return { stage, replica, page, other, home, id, mustEndWith };
   }
 
+  /** Makes Bob an admin, and returns the members' space on his device. */
+  async function addBob(stage: Stage<typeof app>, anns: Replica<typeof app>, id: string) {
+    const { code, receipt } = createInvitation(await anns.open(workspaceSpace(id)), 'admin');
+    await receipt.until('decided');
+    const bob = await stage.device('bob');
+    await acceptInvitation(await bob.open(homeSpace('bob')), { code, memberName: 'Bob' }).receipt.until('decided');
+    const people = await bob.open(workspaceSpace(id));
+    await people.read(() => undefined);
+    return people;
+  }
+
   test('keeps a change to another field, and asks about one to the same field', async () => {
     const { page, other, mustEndWith } = await start();
     await click(page, 'Hall', 'Edit');
     await title(page).fill(' ');
     await press(page, 'Save');
-    await page.locator('form').getByText('title: Too small').waitFor();
+    await page.locator('form').getByText('Enter a title of up to 100 characters.').waitFor();
     await title(page).fill(' Mine ');
     await page.getByLabel('Helper').selectOption('ann');
     other.mutate.edit({ id: 'hall', from: { title: 'Hall' }, to: { title: 'Theirs', due: '2030-05-01' } });
@@ -162,8 +180,8 @@ describe.runIf(chromium !== undefined)('the starter', () => {
     await page.evaluate('void (window.first = team.conflicts[0].id.seq)');
     await (await eachChange(page)).filter({ hasText: 'It is listed.' }).getByRole('button', { name: 'Try again' }).click();
     await page.waitForFunction('team.conflicts.length === 2 && team.conflicts.every(({ id }) => id.seq !== first)');
-    const ofEdit = (await eachChange(page)).filter({ hasText: 'The job was removed.' });
-    await ofEdit.getByText('title: Second cake, helper: Ann').waitFor();
+    const ofEdit = (await eachChange(page)).filter({ hasText: 'The job is not in the list.' });
+    await ofEdit.getByText('Rename “Cake” to “Second cake”. Let Ann help with “Cake”.').waitFor();
     await ofEdit.getByRole('button', { name: 'Edit again' }).click();
     expect(await title(page).inputValue()).toBe('Second cake');
   });
@@ -178,7 +196,7 @@ describe.runIf(chromium !== undefined)('the starter', () => {
     await title(page).fill('Typed');
     page.on('dialog', (dialog) => void dialog.dismiss());
     await Promise.all([page.waitForEvent('dialog'), press(second, 'Sign out')]);
-    await page.getByRole('alert').getByText('title: Typed').waitFor();
+    await page.getByRole('alert').getByText('Rename “Hall” to “Typed”.').waitFor();
     await page.getByRole('heading', { name: 'You are signed out' }).waitFor();
   });
 
@@ -204,8 +222,8 @@ describe.runIf(chromium !== undefined)('the starter', () => {
     await setOffline(page, false);
     await notices(page).getByText('3 changes were not saved.').waitFor();
     const changes = await eachChange(page);
-    await changes.getByText('job: Hall, hours: 2').waitFor();
-    expect(await changes.filter({ hasText: 'the form has your later typing' }).innerText()).toContain('title: First');
+    await changes.getByText('Add a shift of 2 h on Sat to “Hall”.').waitFor();
+    expect(await changes.filter({ hasText: 'the form has your later typing' }).innerText()).toContain('Rename “Hall” to “First”.');
 
     other.mutate.setDone({ id: 'hall', isDone: false });
     await click(page, 'Hall', 'Edit');
@@ -221,12 +239,7 @@ describe.runIf(chromium !== undefined)('the starter', () => {
 
   test.each(['a form', 'the settings'])('shows the one-line text of a member who is removed in %s, and offers no form', async (screen) => {
     const { stage, replica, page, id } = await start();
-    const { code, receipt } = createInvitation(await replica.open(workspaceSpace(id)), 'admin');
-    await receipt.until('decided');
-    const bob = await stage.device('bob');
-    await acceptInvitation(await bob.open(homeSpace('bob')), { code, memberName: 'Bob' }).receipt.until('decided');
-    const people = await bob.open(workspaceSpace(id));
-    await people.read(() => undefined);
+    const people = await addBob(stage, replica, id);
     await page.evaluate("void team.mutate.edit({ id: 'hall', from: { title: 'Old' }, to: { title: 'Refused' } })");
     await notices(page).getByRole('button', { name: 'Edit again' }).waitFor();
 
@@ -245,7 +258,7 @@ describe.runIf(chromium !== undefined)('the starter', () => {
     await title(page).fill('Typed');
     await page.evaluate("localStorage.setItem('oxbow-app-account-missing', 'lost'); dispatchEvent(new StorageEvent('storage'))");
     await page.getByRole('heading', { name: 'The server has lost your account' }).waitFor();
-    await page.getByRole('alert').getByText('title: Typed').waitFor();
+    await page.getByRole('alert').getByText('Rename “Hall” to “Typed”.').waitFor();
   });
 
   test('explains a change that a recovery has saved with another result, and offers no retry of an ended link', async () => {
@@ -266,12 +279,28 @@ describe.runIf(chromium !== undefined)('the starter', () => {
     await setOffline(page, false);
 
     const cameBack = notices(page).filter({ hasText: 'has saved 1 change of yours again' });
-    await cameBack.getByText('What you entered').click();
-    await cameBack.getByText('title: Cake').waitFor();
+    await cameBack.getByText('Add “Cake”.').waitFor();
     const ended = notices(page).filter({ hasText: 'has ended your link' });
     await ended.waitFor();
     expect(await ended.getByRole('button').allTextContents()).toEqual(['Discard the change']);
     expect(await notices(page).count()).toBe(2);
+  });
+
+  test('shows no message for developers while it cannot sync, not even as a tooltip', async () => {
+    const { stage, replica, page, other, id } = await start();
+    const backup = await stage.backUp();
+    await other.mutate.add({ id: 'ice', title: 'Ice' }).until('decided');
+    await click(page, 'Ice', 'Done');
+    await page.waitForFunction('team.pending().length === 0');
+    replica.goOffline();
+    await setOffline(page, true);
+    await stage.restore(backup, '--recover');
+    await setOffline(page, false);
+
+    await mustShow(page, 'Ann · Not syncing · 1 pending');
+    for (const part of ['header', '.notices']) {
+      expect(await page.locator(part).innerHTML()).not.toContain(id);
+    }
   });
 
   test('asks before it leaves a form with typing', async () => {
@@ -303,7 +332,7 @@ describe.runIf(chromium !== undefined)('the starter', () => {
     await found(page, 'Choir');
     await page.getByLabel('New job').waitFor();
     expect(await pressAndAnswer(page, 'Sign out', 'dismiss')).toBe('Discard what you have typed?');
-    await notices(page).getByText('title: Typed').waitFor();
+    await notices(page).getByText('Rename “Hall” to “Typed”.').waitFor();
     await press(page, 'Discard my typing');
     expect(await notices(page).count()).toBe(0);
   });
@@ -342,12 +371,7 @@ describe.runIf(chromium !== undefined)('the starter', () => {
 
   test('lets a viewer read but not write, and lists the unsent work of a removed member', async () => {
     const { stage, replica, page, id } = await start();
-    const { code, receipt } = createInvitation(await replica.open(workspaceSpace(id)), 'admin');
-    await receipt.until('decided');
-    const bob = await stage.device('bob');
-    await acceptInvitation(await bob.open(homeSpace('bob')), { code, memberName: 'Bob' }).receipt.until('decided');
-    const people = await bob.open(workspaceSpace(id));
-    await people.read(() => undefined);
+    const people = await addBob(stage, replica, id);
 
     await page.getByLabel('New job').fill('Cake');
     people.mutate.setRole({ user: 'ann', role: 'viewer' });
@@ -366,7 +390,129 @@ describe.runIf(chromium !== undefined)('the starter', () => {
     await setOffline(page, false);
     await notices(page).getByText('2 changes cannot be sent').waitFor();
     const changes = await eachChange(page);
-    for (const text of ['title: Cake', 'title: Music']) await changes.getByText(text).waitFor();
+    for (const text of ['Add “Cake”.', 'Add “Music”.']) await changes.getByText(text).waitFor();
+  });
+
+  /** Ann types a description and attaches a photo while she is offline. */
+  async function workOffline(page: Page) {
+    const hall = await opened(page, 'Hall');
+    await hall.getByLabel('Description').waitFor();
+    await setOffline(page, true);
+    await hall.getByLabel('Description').pressSequentially('Bring lemonade', { delay: 60 });
+    await hall.getByLabel('Description').blur();
+    return hall;
+  }
+
+  const isShown = (picture: Locator) => picture.evaluate((image: HTMLImageElement) => image.decode().then(() => image.naturalWidth > 0));
+
+  test('shows a refused description as one change with its words', async () => {
+    const { page, other } = await start();
+    await workOffline(page);
+    await other.mutate.setDone({ id: 'hall', isDone: true }).until('decided');
+    await setOffline(page, false);
+    await mustShow(page, 'Ann · Online');
+    expect(await page.evaluate('team.conflicts.length')).toBeGreaterThan(1);
+    expect(await notices(page).locator('span').allInnerTexts()).toEqual([
+      'Your change was not saved. “Hall” is done, so reopen it first.', 'Change the description of “Hall”.\nBring lemonade',
+    ]);
+    await shoot(page, 'refused-description');
+  });
+
+  test('previews and removes a file, and shows the photo that came too late', async () => {
+    const { page, other, mustEndWith } = await start();
+    const hall = await opened(page, 'Hall');
+    await hall.getByLabel('Attachment').setInputFiles({ ...PHOTO, buffer: Buffer.alloc(10_000_001) });
+    expect(await hall.getByRole('alert').innerText()).toBe('Choose a file of up to 10 MB.');
+    await setOffline(page, true);
+    await hall.getByLabel('Attachment').setInputFiles(PHOTO);
+    expect(await isShown(hall.locator('img'))).toBe(true);
+    const file = await files(other).add(new TextEncoder().encode('Chairs'));
+    await other.mutate.attach({ id: 'hall', attachment: { file, name: 'plan.txt' } }).until('committed');
+    await setOffline(page, false);
+
+    await notices(page).getByText('Your change was not saved. “Hall” has got the file “plan.txt” meanwhile.').waitFor();
+    expect(await isShown(notices(page).getByRole('link', { name: PHOTO.name }).locator('img'))).toBe(true);
+    await shoot(page, 'refused-photo');
+    await pressAndAnswer(page, 'Remove the file', 'accept');
+    await press(page, 'Try again');
+    await mustEndWith({ attachment: { name: PHOTO.name } });
+    await shoot(page, 'photo');
+  });
+
+  test('has nothing pending once a viewer has discarded their refused photo', async () => {
+    const { stage, replica, page, id } = await start();
+    const people = await addBob(stage, replica, id);
+    // The server rejects a viewer's changes only if their device has written before.
+    await page.evaluate("team.mutate.take({ id: 'hall' }).until('committed')");
+    const hall = await opened(page, 'Hall');
+    await setOffline(page, true);
+    await hall.getByLabel('Attachment').setInputFiles(PHOTO);
+    await hall.getByRole('link', { name: PHOTO.name }).waitFor();
+    await people.mutate.setRole({ user: 'ann', role: 'viewer' }).until('committed');
+    await setOffline(page, false);
+    await press(page, 'Discard the change');
+    await mustShow(page, 'Ann · Online');
+  });
+
+  test('names the job in the unsent work of a removed member, whose other workspace still syncs', async () => {
+    const { stage, replica, page, home, id } = await start();
+    const people = await addBob(stage, replica, id);
+    await foundWorkspace(home, { name: 'Zoo', memberName: 'Ann' }).receipt.until('committed');
+    await page.getByRole('option', { name: 'Zoo' }).waitFor({ state: 'attached' });
+    const hall = await workOffline(page);
+    await hall.getByLabel('Attachment').setInputFiles(PHOTO);
+    await hall.getByRole('link', { name: PHOTO.name }).waitFor();
+    await click(page, 'Hall', 'Edit');
+    await people.mutate.removeMember({ user: 'ann' }).until('committed');
+    await setOffline(page, false);
+
+    await page.getByText('You were removed').waitFor();
+    await notices(page).getByText('2 changes cannot be sent').waitFor();
+    await expect.poll(() => stored(page), PATIENT).not.toContain('"Hall"');
+    const changes = await eachChange(page);
+    expect(await isShown(changes.locator('img'))).toBe(true);
+    expect(await changes.allInnerTexts()).toEqual(['Change the description of “Hall”.\nBring lemonade', 'Attach a file to “Hall”.\nhall.png']);
+    await mustShow(page, 'Ann · Online · \\d+ pending');
+    await page.getByLabel('New job').waitFor();
+    expect(await title(page).count()).toBe(0);
+    await shoot(page, 'unsent-work');
+  });
+
+  test('lets an admin free the job of a removed member', async () => {
+    const { stage, replica, page, id, mustEndWith } = await start();
+    await addBob(stage, replica, id);
+    const bobs = await (await stage.device('bob')).open(teamSpace(id));
+    await bobs.mutate.take({ id: 'hall' }).until('committed');
+    await removeMember(page, 'Bob');
+    await job(page, 'Hall').getByText('A former member').waitFor();
+    await click(page, 'Hall', 'Free the job');
+    await mustEndWith({ owner: null });
+  });
+
+  test('takes the link of an invitation away once it is used or revoked', async () => {
+    const { stage, page } = await start();
+    const link = page.getByLabel('This link');
+    await openSettings(page);
+    await press(page, 'Invite');
+    await link.waitFor();
+    await press(page, 'Revoke');
+    await link.waitFor({ state: 'detached' });
+
+    await press(page, 'Invite');
+    const [, code = ''] = (await link.inputValue()).split('#invitation=');
+    await mustShow(page, 'Ann · Online');
+    acceptInvitation(await (await stage.device('bob')).open(homeSpace('bob')), { code, memberName: 'Bob' });
+    await link.waitFor({ state: 'detached' });
+  });
+
+  test('tells the user of an empty account where their work as a guest is', async () => {
+    const stage = await Stage.start(app, { rightsOf });
+    const page = await open(stage.url, `localStorage.setItem('oxbow-app-user', '${ANN}')`);
+    const hint = page.getByText('Did you try the app as a guest on another device');
+    await hint.waitFor();
+    await shoot(page, 'empty-account');
+    foundWorkspace(await (await stage.device('ann')).open(homeSpace('ann')), { name: 'Party', memberName: 'Ann' });
+    await hint.waitFor({ state: 'detached' });
   });
 
   test('shows a guest a refusal, with what they typed', async () => {
@@ -374,8 +520,7 @@ describe.runIf(chromium !== undefined)('the starter', () => {
     await add(page, 'Hall');
     await click(page, 'Hall', 'Done');
     await page.getByLabel('Title of Hall').fill('Typed');
-    await notices(page).getByText('What you entered').click();
-    await notices(page).getByText('title: Typed').waitFor();
+    await notices(page).getByText('Rename “Hall” to “Typed”.').waitFor();
     await press(page, 'Hide');
     await page.reload();
     await job(page, 'Hall').waitFor();

@@ -53,7 +53,7 @@ afterAll(async () => {
   rmSync(data, { recursive: true });
 });
 
-const REFUSED = { kind: 'rejected', code: 'limit-exceeded' };
+const REFUSED = { kind: 'rejected', code: 'limit-exceeded', detail: { message: expect.stringContaining('too large') } };
 const APPLIED = { kind: 'applied' };
 
 it.each([

@@ -10,7 +10,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } fr
 import { createServer, type OxbowServer } from '../../../packages/server/src/index.js';
 import { silentLogger } from '../../../packages/server/src/drivers/process/log.js';
 import { bundleForPage } from './browser.js';
-import { ENGINES } from './engines/engines.js';
+import { STORING_ENGINES } from './engines/engines.js';
 import { SceneServer } from './engines/scene-server.js';
 import type { Profile, Tab } from './engines/tab.js';
 import { tabsApp } from './tabs-app.js';
@@ -32,7 +32,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true, maxRetries: 10 });
 });
 
-for (const engine of ENGINES) describe.runIf(engine.isHere)(`in ${engine.name}`, () => {
+for (const engine of STORING_ENGINES) describe.runIf(engine.isHere)(`in ${engine.name}`, () => {
   let profile: Profile;
 
   beforeEach(async () => {

@@ -2,7 +2,7 @@
  * A small app for end-to-end tests. It stores the text of each note, and counts how often the note
  * was written.
  */
-import { defineApp, mutation, table, unchecked } from '@oxbow/sdk';
+import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk';
 
 interface Note { readonly id: string; readonly text: string }
 interface Count { readonly id: string; readonly value: number }
@@ -22,5 +22,6 @@ export const notes = defineApp({
         tx.count.put({ id: a.id, value: (tx.count.get(a.id)?.value ?? 0) + 1 });
       },
     }),
+    refuse: declared({ args: unchecked<Note>(), apply: () => reject('closed') }),
   },
 });

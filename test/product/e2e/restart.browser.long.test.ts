@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { bundleForPage } from './browser.js';
-import { ENGINES } from './engines/engines.js';
+import { STORING_ENGINES } from './engines/engines.js';
 import { SceneServer } from './engines/scene-server.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'oxbow-restart-'));
@@ -21,7 +21,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true, maxRetries: 10 });
 });
 
-for (const engine of ENGINES) {
+for (const engine of STORING_ENGINES) {
   test.runIf(engine.isHere)(`${engine.name} has all saved updates after it was killed and started again`, async () => {
     for (const visits of [1, 2]) {
       const heard = pages.hears();

@@ -9,9 +9,10 @@ import type { Browser, BrowserContext, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { storageLaws, newerStoreLaw } from '../../../packages/sdk/src/drivers/laws/storage-laws.js';
 import { isAtLength } from '../../chance.js';
+import { BACKENDS, backendsIn } from './backends.js';
 import { bundleForPage, chromiumFor, launchBrowser, launchProfile, servePage } from './browser.js';
 import type { PageServer } from './browser.js';
-import { ENGINES } from './engines/engines.js';
+import { STORING_ENGINES } from './engines/engines.js';
 import type { Profile, Tab } from './engines/tab.js';
 import type { StoragePage } from './storage-laws.page.js';
 
@@ -27,7 +28,7 @@ afterAll(async () => {
   await server?.close();
 });
 
-for (const engine of isAtLength ? ENGINES : ENGINES.slice(0, 1)) describe.runIf(engine.isHere)(`IndexedDB of ${engine.name}`, () => {
+for (const engine of isAtLength ? STORING_ENGINES : STORING_ENGINES.slice(0, 1)) describe.runIf(engine.isHere)(`IndexedDB of ${engine.name}`, () => {
   let folder: string;
   let profile: Profile;
   let tab: Tab;
@@ -124,11 +125,22 @@ describe.runIf(chromium !== undefined)('the IndexedDB store in Chromium', () => 
     await tab.close();
   });
 
-  test('returns an empty value when the file of a big value is lost, and keeps the other values', async () => {
+  test.for(BACKENDS)('is kept in %s if the tests ask for that', async (backend) => {
+    const folder = mkdtempSync(join(tmpdir(), 'oxbow-profile-'));
+    const stored = await launchProfile(program, folder, { backend });
+    const tab = await newTab(stored);
+    await tab.evaluate(() => storagePage.open('kept', false));
+    expect(await tab.evaluate(() => storagePage.write('a', '1'))).toBe('written');
+    await stored.close();
+    expect(backendsIn(folder)).toEqual([backend]);
+    rmSync(folder, { recursive: true });
+  });
+
+  test('returns an empty value when LevelDB has lost the file of a big value, and keeps the other values', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'oxbow-profile-'));
     // Chromium compresses values. This one is still so large then that it gets a file of its own.
     const big = 'x'.repeat(4 << 20);
-    const first = await launchProfile(program, folder);
+    const first = await launchProfile(program, folder, { backend: 'LevelDB' });
     const writer = await newTab(first);
     await writer.evaluate(() => storagePage.open('big', false));
     for (const [key, value] of [['a', 'small'], ['b', big], ['c', 'small']] as const) {
@@ -139,7 +151,7 @@ describe.runIf(chromium !== undefined)('the IndexedDB store in Chromium', () => 
       .filter((file) => file.isFile() && file.parentPath.includes('.indexeddb.blob'));
     expect(files).toHaveLength(1);
     for (const file of files) rmSync(join(file.parentPath, file.name));
-    const second = await launchProfile(program, folder);
+    const second = await launchProfile(program, folder, { backend: 'LevelDB' });
     const reader = await newTab(second);
     expect(await reader.evaluate(() => storagePage.open('big', false))).toBe('opened');
     const pairs = await reader.evaluate(() => storagePage.read());

@@ -10,7 +10,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } fr
 import { createServer, type OxbowServer } from '../../../packages/server/src/index.js';
 import { silentLogger } from '../../../packages/server/src/drivers/process/log.js';
 import { bundleForPage } from './browser.js';
-import { ENGINES, SCENE_MS } from './engines/engines.js';
+import { SCENE_MS, STORING_ENGINES } from './engines/engines.js';
 import { SceneServer } from './engines/scene-server.js';
 import type { Profile, Tab } from './engines/tab.js';
 import { tabsApp } from './tabs-app.js';
@@ -35,7 +35,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true, maxRetries: 10 });
 });
 
-for (const engine of ENGINES) describe.runIf(engine.isHere)(`tabs of one profile in ${engine.name}`, { timeout: SCENE_MS }, () => {
+for (const engine of STORING_ENGINES) describe.runIf(engine.isHere)(`tabs of one profile in ${engine.name}`, { timeout: SCENE_MS }, () => {
   let profile: Profile;
 
   beforeEach(async () => {
@@ -155,7 +155,7 @@ for (const engine of ENGINES) describe.runIf(engine.isHere)(`tabs of one profile
   // - WebKitGTK does not say whether it will keep a store.
   // - In Firefox, a page still handles events after `freeze()`. In WebKit, `freeze()` never
   //   returns.
-  if (engine.name !== 'Chromium') return;
+  if (!engine.name.startsWith('Chromium')) return;
 
   test('any tab can export the unsynced updates of all tabs, and ask the browser to keep the store', async () => {
     const [one, two] = [await openTab(), await openTab()];

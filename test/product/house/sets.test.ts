@@ -1,8 +1,7 @@
 import { execFile } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { globSync } from 'tinyglobby';
 import { expect, test } from 'vitest';
 import { needsOf } from '../../../scripts/programs.mjs';
 import {

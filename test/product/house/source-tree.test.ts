@@ -38,9 +38,14 @@ test('no test is skipped, focused or empty', () => {
   expect(guilty).toEqual([]);
 });
 
-test('no program uses cpSync or rmSync, which misread accented paths on Windows in some versions of Node', () => {
+test('the SDK and the server use rmSync only in the way that waits for a virus scanner', () => {
+  expect(shipped.filter((file) => /^packages\/(sdk|server)\//.test(file) && /\brmSync\(/.test(read(file))))
+    .toEqual(['packages/sdk/src/drivers/disk/held-files.ts']);
+});
+
+test('no program uses cpSync, which misreads accented paths on Windows in some versions of Node', () => {
   const programs = [...shipped, ...tracked.filter((file) => /^(scripts|packages)\/.*\.m?js$/.test(file))];
-  expect(programs.filter((file) => /\b(cp|rm)Sync\(/.test(read(file)))).toEqual([]);
+  expect(programs.filter((file) => /\bcpSync\(/.test(read(file)))).toEqual([]);
 });
 
 test('the SDK and the server rename files only in the way that waits for a virus scanner', () => {
@@ -48,6 +53,13 @@ test('the SDK and the server rename files only in the way that waits for a virus
   const code = (file: string): string => read(file).replace(/\/\*[\s\S]*?\*\//g, '');
   expect(shipped.filter((file) => /^packages\/(sdk|server)\//.test(file) && renames.test(code(file))))
     .toEqual(['packages/sdk/src/drivers/disk/held-files.ts']);
+});
+
+test('Zod is imported as a namespace, because esbuild bundles all of its translations with the named export', () => {
+  const namedImport = /\bimport (z|\{[^}]*\bz\b[^}]*\}) from ['"]zod['"]/;
+  // The programs of earlier releases stay as they were written.
+  const files = tracked.filter((file) => /\.(md|[cm]?[jt]sx?|vue|svelte)$/.test(file) && !file.startsWith('test/product/released/'));
+  expect(files.filter((file) => file !== 'CHANGELOG.md' && namedImport.test(read(file)))).toEqual([]);
 });
 
 test('a clone on Windows keeps the line ends', () => {

@@ -33,6 +33,7 @@ describe('a client whose storage is a promise', () => {
   test('does not open it if another tab has signed out while the page was loading', async () => {
     const { newTab, storage } = await newDevice();
     const items = new Map<string, string>();
+    vi.stubGlobal('window', globalThis);
     vi.stubGlobal('location', new URL('https://app.example')).stubGlobal('localStorage', {
       getItem: items.get.bind(items), setItem: items.set.bind(items), removeItem: items.delete.bind(items),
     });

@@ -14,8 +14,9 @@ const LIBRARIES = ['@noble/hashes', 'copy-anything', 'idb', 'superjson', 'uuid']
 test('in Hermes a replica writes offline, starts again, rebases and syncs', async () => {
   const folder = here('../../../.tmp/hermes');
   const modules = fetchedPackages(folder, {
-    '@babel/core': '7.29.21', '@babel/runtime': '7.29.20', '@react-native/metro-babel-transformer': '0.86.3',
-    'abort-controller': '3.0.0', 'hermes-engine-cli': '0.12.0', metro: '0.84.6',
+    // Metro needs Babel 7.
+    '@babel/core': '7.29.21', '@babel/runtime': '7.29.20', '@react-native/metro-babel-transformer': '0.89.1',
+    'abort-controller': '3.0.0', 'hermes-engine-cli': '0.12.0', metro: '0.88.2',
   });
   const app = join(folder, 'app');
   rmSync(app, { recursive: true, force: true });

@@ -1,5 +1,5 @@
 /** `sqlite()` on the other libraries. Those for phones run on a stand-in for their native code. */
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import ts from 'typescript';
@@ -9,8 +9,8 @@ import { bundled, expectLaws, here, run, scratch } from './with-library.js';
 
 const folder = here('../../../.tmp/sqlite-libraries');
 const modules = fetchedPackages(folder, {
-  '@capacitor-community/sqlite': '8.1.1', '@types/better-sqlite3': '7.6.13',
-  'better-sqlite3': '12.11.1', 'expo-sqlite': '59.0.3',
+  '@capacitor-community/sqlite': '8.1.1', '@types/better-sqlite3': '9.6.0',
+  'better-sqlite3': '13.3.0', 'expo-sqlite': '59.0.4',
 }, ['--legacy-peer-deps']);
 
 test.each(['expo-sqlite', 'capacitor'])('a store in %s obeys the storage laws', (library) =>
@@ -25,14 +25,7 @@ test.each([
   expect(JSON.parse(stdout)).toEqual([[], [], [], ['kept']]);
 });
 
-test('a store in better-sqlite3 obeys the storage laws', async () => {
-  if (!existsSync(join(modules, 'better-sqlite3/build/Release/better_sqlite3.node'))) {
-    // Without optimisation the compiler needs a sixth of the time.
-    const env = { ...process.env, CFLAGS: '-O0', CXXFLAGS: '-O0' };
-    await run('npm', ['run', 'build-release', '--silent'], { cwd: join(modules, 'better-sqlite3'), env });
-  }
-  await expectLaws('better-sqlite3', modules);
-}, 600_000);
+test('a store in better-sqlite3 obeys the storage laws', () => expectLaws('better-sqlite3', modules));
 
 test("sqlite() accepts the libraries' own types, but not a promise", () => {
   const file = join(folder, 'types.ts');

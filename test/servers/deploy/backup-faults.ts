@@ -122,6 +122,8 @@ export function testBackupFaults(machine: () => HostMachine): void {
     expect(await site.restore()).toEqual(success('Restored'));
     const files = fs.readdirSync(join(site.backups, 'files'), { recursive: true, withFileTypes: true });
     for (const file of files.filter((entry) => entry.isFile())) damage(join(file.parentPath, file.name));
+    // Otherwise the backup would repair them.
+    fs.rmSync(join(site.data, 'sync/files'), { recursive: true });
 
     expect(await site.backUp({ BACKUPS_KEPT: '1' })).toEqual(failure('No good backup was deleted'));
     expect(site.saved()).toEqual([...good, expect.stringMatching(/-damaged$/)]);

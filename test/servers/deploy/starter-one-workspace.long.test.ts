@@ -135,7 +135,7 @@ test('an admin gets no copy after losing their role or their account, and the or
   await team.mutate.remove({ id: 'roof' }).until('decided');
   await site.run('npm run backup');
   fs.rmSync(join(site.backups, 'files'), { recursive: true });
-  expect(await restoreFor('ann')).toEqual({ status: 2, output: expect.stringContaining('the copy may lack them too') });
+  expect(await restoreFor('ann')).toEqual({ status: 2, output: expect.stringContaining('the copy lacks what is named above') });
   const copied = await ann.replica.open(teamSpace(await copyOf(ann)));
   expect(await copied.read((tx) => tx.job.all().map(({ isRemoved }) => isRemoved))).toEqual([undefined]);
   expect(await team.read((tx) => tx.job.get('roof')?.isRemoved)).toBe(true);

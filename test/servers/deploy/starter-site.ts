@@ -15,28 +15,33 @@ import { expect, onTestFinished } from 'vitest';
 import app from '../../../packages/create-oxbow/template/src/app/app.js';
 import { teamSpace, type Role } from '../../../packages/create-oxbow/template/src/app/base.js';
 import { freePort, printed } from '../../product/e2e/processes.js';
-import { fetchedPackages } from '../../product/install/fetched-packages.js';
 import { root, userEnvironment } from '../../product/install/programs.js';
 
 export const PATIENT = { timeout: 60_000, interval: 100 };
 const TEMPLATE = join(root, 'packages/create-oxbow/template');
 const PASSWORD = 'a long password';
 
-/** Returns the folder of the built app, which finds all packages but `libsql` in the checkout. */
+/** Returns the folder of the built app, which finds its packages in the checkout. */
 export async function buildStarterServer(): Promise<string> {
-  const { dependencies, scripts } = JSON.parse(fs.readFileSync(join(TEMPLATE, 'package.json'), 'utf8'));
-  const fetched = join(root, '.tmp/starter-server');
-  fetchedPackages(fetched, { libsql: dependencies.libsql }, ['--include=optional']);
-  const built = fs.mkdtempSync(join(fetched, 'app-'));
+  const { scripts } = JSON.parse(fs.readFileSync(join(TEMPLATE, 'package.json'), 'utf8'));
+  fs.mkdirSync(join(root, '.tmp'), { recursive: true });
+  const built = fs.mkdtempSync(join(root, '.tmp/starter-server-'));
   fs.mkdirSync(join(built, 'dist/page'), { recursive: true });
   fs.writeFileSync(join(built, 'dist/page/index.html'), '');
   fs.writeFileSync(join(built, 'package.json'), JSON.stringify({ type: 'module', scripts }));
+  await release(built);
+  return built;
+}
+
+/** Builds the server anew, after `edit` has changed the text of src/app/app.ts. */
+export async function release(built: string, edit = (text: string) => text): Promise<void> {
+  const edited = ({ path }: { path: string }) => ({ contents: edit(fs.readFileSync(path, 'utf8')), loader: 'ts' as const });
   await build({
     entryPoints: { main: join(TEMPLATE, 'server/main.ts'), operate: join(TEMPLATE, 'server/operate/main.ts') },
     outdir: join(built, 'dist/server'), bundle: true, splitting: true, packages: 'external',
     platform: 'node', format: 'esm', tsconfigRaw: '{}',
+    plugins: [{ name: 'edit', setup: (on) => on.onLoad({ filter: /src.app.app\.ts$/ }, edited) }],
   });
-  return built;
 }
 
 export interface Account {

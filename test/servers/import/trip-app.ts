@@ -1,6 +1,6 @@
 /** An app whose rows have every type that JSON lacks, with and without a schema. */
 import { defineApp, mutation, reject, table, unchecked } from '@oxbow/sdk/internal';
-import { z } from 'zod';
+import * as z from 'zod';
 
 const Stay = z.object({
   id: z.string(), note: z.string(), from: z.date(), until: z.date().nullable(), cents: z.bigint(),

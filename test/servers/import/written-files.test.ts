@@ -3,7 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import {
-  defineApp, each, memory, mutation, openReplica, server as serverAt, table, unchecked, type Replica,
+  caseless, defineApp, each, memory, mutation, openReplica, reject, server as serverAt, table,
+  unchecked, type Replica,
 } from '@oxbow/sdk/node';
 import { limits, type SpaceId } from '@oxbow/sdk/internal';
 import {
@@ -12,7 +13,7 @@ import {
 } from '@oxbow/sdk/workspaces';
 import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { z } from 'zod';
+import * as z from 'zod';
 import {
   giveThrough, importFile, type Give, type Imported, type ImportFlags,
 } from '../../../packages/server/src/cli/import/import-file.js';
@@ -50,6 +51,12 @@ const app = defineApp({
       references: { room: 'room' },
       migrate: { 2: ({ place, ...booking }: { id: string; place: string; hour: number }) => ({ ...booking, room: place }) },
     }),
+    product: table<{ id: string; sku: string; isRemoved?: boolean }>()({
+      key: 'id',
+      indexes: { bySku: [caseless('sku')] },
+      unique: [{ index: 'bySku', unless: 'isRemoved' }],
+    }),
+    move: table<{ id: number; product: string; amount: number }>()({ key: 'id', indexes: { byProduct: ['product'] } }),
     note: table({
       schema: z.object({ id: z.string(), text: z.string(), at: z.date().optional(), kind: z.enum(['a']).optional() }),
       key: 'id',
@@ -63,6 +70,14 @@ const app = defineApp({
       key: 'id',
     }),
     page: table({ schema: z.object({ id: z.number(), text: z.string().default('x'.repeat(20_000)) }), key: 'id' }),
+  },
+  constraints: {
+    move: (tx, { after }) => {
+      if (after === undefined) return true;
+      const moves = tx.move.index('byProduct').get(after.product).all();
+      if (moves.reduce((stock, { amount }) => stock + amount, 0) < 0) return reject('oversold');
+      return after.amount < 100 || tx.user === 'manager';
+    },
   },
   mutations: {
     ...workspaces.mutations,
@@ -81,7 +96,7 @@ let reader: Replica<typeof app>;
 
 const deviceOf = (user: string) => openReplica({ app, user, storage: memory(), sync: [serverAt(url, { token: user })] });
 const give: Give = (space, command) => giveThrough({ url, adminTokenFile })(space, command);
-const rowsIn = (space: string, name: 'task' | 'page' | 'booking' | 'member' | 'note' | 'typed' = 'task') =>
+const rowsIn = (space: string, name: 'task' | 'page' | 'booking' | 'member' | 'note' | 'typed' | 'move' = 'task') =>
   reader.read([space], (tx) => tx.in(space)[name].all(), WAIT);
 const task = (row: Record<string, unknown>, space?: unknown) => ({ space, table: 'task', row });
 
@@ -223,6 +238,37 @@ it('rows that break `unique` or `references` within their space are refused, unl
   expect(await rowsIn('rules/a', 'booking')).toHaveLength(607);
 });
 
+it('a unique index with `caseless` and `unless` judges the rows of a file as it does those of an update', async () => {
+  const rows = [{ id: 'a', sku: 'Milk' }, { id: 'b', sku: 'milk', isRemoved: true }, { id: 'c', sku: 'MILK' }];
+  const error = await load(rows.map((row) => ({ table: 'product', row })), { space: 'skus' }).catch((thrown) => thrown);
+  expect(error.message.split('\n\n')).toEqual([
+    expect.stringMatching(/^Line 3 has the same values as line 1 in the unique index 'bySku'.*as they are.$/),
+    'Nothing was written.',
+  ]);
+});
+
+it('a function in `constraints` sees all rows of its space, and a row that it refuses undoes the whole import', async () => {
+  const move = (id: number, product: string, amount: number, space = 'stock/a') =>
+    ({ space, table: 'move', row: { id, product, amount } });
+  const others = Array.from({ length: 600 }, (_, at) => move(10 + at, `product-${at}`, 1));
+  // The delivery comes in another part of the file than the sale, and is too large for most users.
+  const sound = [move(1, 'tea', -5), ...others, move(2, 'tea', 500), move(1, 'milk', 9, 'stock/b')];
+  const broken = [...sound, move(3, 'milk', -5)];
+  const error = await load(broken).catch((thrown) => thrown);
+  expect(error.code).toBe('import-invalid');
+  expect(error.message.split('\n\n')).toEqual([
+    expect.stringMatching(/^Line 604 has a row of 'move', and its function in `constraints` rejects it with 'oversold'.*'.import'.$/),
+    'Nothing was imported, and the rows that had been written are deleted again.',
+  ]);
+  expect([await rowsIn('stock/a', 'move'), await rowsIn('stock/b', 'move')]).toEqual([[], []]);
+
+  await load(sound);
+  expect(await rowsIn('stock/a', 'move')).toHaveLength(602);
+  await load([move(1, 'milk', -5, 'stock/c')], { unchecked: true });
+  await load([{ ...move(1, 'milk', -5, 'stock/exported'), appVersion: 2 }]);
+  expect(await rowsIn('stock/exported', 'move')).toHaveLength(1);
+});
+
 it('constraints judge older rows as their migration will leave them, and count rows that an earlier run has written', async () => {
   const lines: object[] = Array.from({ length: 501 }, (_, id) => ({ table: 'booking', row: { id, place: 'blue', hour: id } }));
   const flags = { space: 'migrated', appVersion: 1 };
@@ -330,6 +376,7 @@ it.each([
 
 it.each([
   '2030-01-31T12:00:00.000Z', '2030-01-31T12:00:00Z', '2030-01-31T12:00:00.000456+00:00', '2030-01-31 13:00:00+01',
+  '2030-01-31T12:00:00+0000', '2030-01-31T06:30:00-0530',
 ])('%s is a date wherever the schema or --dates says so', async (text) => {
   const at = new Date('2030-01-31T12:00:00Z');
   const space = `dates/${text.replace(' ', '_')}`;
@@ -342,6 +389,27 @@ it.each([
   expect(await rowsIn(space, 'typed'))
     .toEqual([{ id: 'a', text, at, any: at, days: new Set([at]), byDay: new Map([[text, at]]) }]);
   expect(await rowsIn(space, 'note')).toEqual([{ id: 'a', text: 'b', at }]);
+});
+
+it.each([
+  ['{"table":"room","row":{"id":"a","id":"b"}}', "has the field 'id' twice"],
+  ['{"table":"room","row":{"id":"a","in":[{"x\\"":1, "x\\u0022" :2}]}}', `has the field 'x"' twice`],
+  ['{"table":"room","row":{"id":"a"},"row":{"id":"b"}}', "has the field 'row' twice"],
+  ['{"table":"room","row":{"id":"a","m":[[1,2],[1,3]]},"types":[[["m"],"Map"]]}', 'has `types` that do not fit'],
+])('the line %s is refused, because one of its values would get lost', async (line, problem) => {
+  await expect(load([line], { space: 'repeated' })).rejects.toThrow(`Line 1 ${problem}`);
+});
+
+it('the same field may occur in several objects of a line, and in its texts', async () => {
+  const line = '{"table": "room", "row": {"in": {"id": 1}, "id": "\\"id\\": {", "list": [{"id": 1}, {"id": "id"}]}}';
+  expect(await load([line], { space: 'not-repeated' })).toMatchObject([{ rows: 1 }]);
+});
+
+it('a row with 8,000 unknown fields is refused for those fields, and not as an endless loop', async () => {
+  const fields = Object.fromEntries(Array.from({ length: 8_000 }, (_, at) => [`field${at}`, at]));
+  const lines = [{ space: 'wide', table: 'note', row: { id: 'a', body: 'b', ...fields } }];
+  await expect(load(lines, { appVersion: 1 })).rejects.toThrow("which the schema of 'note' would drop");
+  await expect(load([task({ id: 'a', ...fields }, 'wide')])).rejects.toThrow("which the schema of 'task' would drop");
 });
 
 it('a text in an export stays a text, even if a written file could mean a date by it', async () => {

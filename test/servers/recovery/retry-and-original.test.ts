@@ -4,7 +4,7 @@
  */
 import { defineApp, mutation, reject, table } from '@oxbow/sdk';
 import { describe, expect, test } from 'vitest';
-import { z } from 'zod';
+import * as z from 'zod';
 import { Stage } from '../../shared/stage/stage.js';
 
 const Shelf = z.object({ id: z.string(), count: z.int() });

@@ -2,7 +2,7 @@
 import { coordination, enqueue } from '@oxbow/sdk/backend';
 import { defineApp, memory, mutation, table, unchecked, type Space } from '@oxbow/sdk/node';
 import { expect, test } from 'vitest';
-import { z } from 'zod';
+import * as z from 'zod';
 import { PATIENT, Stage, type ServerKind } from '../../shared/stage/stage.js';
 
 export const app = defineApp({

@@ -24,9 +24,10 @@ export interface Way {
 
 /**
  * The embedded ways differ most in the topics that restart nodes or read their disks. The gate runs
- * the slow ones among those (backups, damage, erasure) on a single server and on partitions.
+ * the slow ones among those (backups, damage, erasure, releases) on a single server and on
+ * partitions.
  */
-const ON_DISKS = ['rewind', 'keep', 'releases'];
+const ON_DISKS = ['rewind', 'keep'];
 
 export const ways: readonly Way[] = [
   { name: 'a single server', nodes: 1, flags: [], copies: 1, isQuick: true, hasAllTopics: true },

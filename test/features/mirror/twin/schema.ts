@@ -5,7 +5,7 @@
 import { coordination } from '@oxbow/sdk/backend';
 import { mirrored, type MirrorOptions } from '@oxbow/sdk/mirror';
 import { defineApp, mutation, table, unchecked } from '@oxbow/sdk/internal';
-import { z } from 'zod';
+import * as z from 'zod';
 import type { Random } from '../../../shared/sim/world/random.js';
 
 export type Row = { readonly id: string } & Readonly<Record<string, string | number | null>>;

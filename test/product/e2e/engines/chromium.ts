@@ -1,17 +1,20 @@
 /** Controls Chromium through Playwright. */
 import type { BrowserContext, Page } from 'playwright-core';
-import { FLAGS, launchProfile } from '../browser.js';
+import type { Backend } from '../backends.js';
+import { flagsFor, launchProfile } from '../browser.js';
 import { OwnProcess } from './own-process.js';
 import { Tab, type Profile } from './tab.js';
 
-export async function launchChromium(program: string, folder: string): Promise<Profile> {
-  return new ChromiumProfile(await launchProfile(program, folder, { keepsPages: true }));
+export async function launchChromium(
+  program: string, folder: string, backend: Backend,
+): Promise<Profile> {
+  return new ChromiumProfile(await launchProfile(program, folder, { keepsPages: true, backend }));
 }
 
 export async function showChromium(
-  program: string, folder: string, url: string,
+  program: string, folder: string, url: string, backend: Backend,
 ): Promise<() => Promise<void>> {
-  const browser = new OwnProcess([program, ...FLAGS, `--user-data-dir=${folder}`, url]);
+  const browser = new OwnProcess([program, ...flagsFor(backend), `--user-data-dir=${folder}`, url]);
   return () => browser.kill();
 }
 

@@ -3,6 +3,7 @@
  * engines are skipped, and the last lines of `npm test` name them. If CI is set, that is an error.
  */
 import { findBrowsers } from '../../../../scripts/browsers.mjs';
+import type { Backend } from '../backends.js';
 import { launchChromium, showChromium } from './chromium.js';
 import { launchFirefox, showFirefox } from './firefox.js';
 import type { Engine, Profile } from './tab.js';
@@ -16,12 +17,21 @@ export const SCENE_MS = 600_000;
 
 const found = findBrowsers();
 
+const chromium = (name: string, backend: Backend): Engine => engine(
+  name, found.Chromium,
+  (program, folder) => launchChromium(program, folder, backend),
+  (program, folder, url) => showChromium(program, folder, url, backend),
+);
+
 /** All three engines. The tests of an engine that is not installed are skipped, not passed. */
 export const ENGINES: readonly Engine[] = [
-  engine('Chromium', found.Chromium, launchChromium, showChromium),
+  chromium('Chromium', 'SQLite'),
   engine('Firefox', found.Firefox, launchFirefox, showFirefox),
   engine('WebKit', found.WebKit, launchWebKit, showWebKit),
 ];
+
+/** For tests of what is stored: each implementation of IndexedDB, of which Chromium has two. */
+export const STORING_ENGINES: readonly Engine[] = [...ENGINES, chromium('Chromium on LevelDB', 'LevelDB')];
 
 function engine<P>(
   name: string,

@@ -5,7 +5,7 @@
  */
 import { once } from 'node:events';
 import { WebSocket } from 'ws';
-import { FLAGS } from '../browser.js';
+import { flagsFor } from '../browser.js';
 import { OwnProcess } from './own-process.js';
 import { Tab, type Profile } from './tab.js';
 
@@ -28,7 +28,7 @@ export class Phone implements Profile {
 
   static async launch(program: string, folder: string, freezeAfterMs: number): Promise<Phone> {
     const browser = new OwnProcess([
-      program, ...FLAGS, `--enable-features=stop-in-background:DelayForBackgroundTabFreezingMills/${freezeAfterMs}`,
+      program, ...flagsFor('SQLite', `stop-in-background:DelayForBackgroundTabFreezingMills/${freezeAfterMs}`),
       '--remote-debugging-port=0', `--user-data-dir=${folder}`, 'about:blank',
     ]);
     const socket = new WebSocket(await browser.says(/(ws:\S+)\n/));

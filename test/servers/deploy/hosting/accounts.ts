@@ -1,5 +1,5 @@
 /** Users' accounts during a restore, without a mail server, and while their file is locked. */
-import { createRequire } from 'node:module';
+import { DatabaseSync } from 'node:sqlite';
 import { expect, onTestFinished } from 'vitest';
 import {
   add, createAccount, found, job, mustShow, PASSWORD, press, pressAndAnswer, shoot, submit,
@@ -69,8 +69,7 @@ export async function lockAccounts(site: Site): Promise<void> {
     const body = JSON.stringify({ name, email: addressOf(name), password: PASSWORD });
     return site.statusOf(`${ORIGIN}/api/auth/sign-up/email`, `--header 'origin: ${ORIGIN}' --json '${body}'`);
   }
-  const Sqlite = createRequire(machine.local('/srv/my-app/app/package.json'))('libsql');
-  const otherProgram = new Sqlite(machine.local('/srv/my-app/data/accounts.sqlite'));
+  const otherProgram = new DatabaseSync(machine.local('/srv/my-app/data/accounts.sqlite'));
   onTestFinished(() => otherProgram.close());
 
   otherProgram.exec('begin immediate');

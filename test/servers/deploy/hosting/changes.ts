@@ -30,7 +30,7 @@ export async function upgrade(site: Site): Promise<void> {
 
 export async function changeDomain(site: Site): Promise<void> {
   const { machine } = site;
-  const step = (words: string) => codeOf('Change the domain', words, 'docs/reference/hosting.md');
+  const step = (words: string) => codeOf('Change the domain', words, 'docs/operate/deploy.md');
   const phone = await site.signUp('Ann');
   await found(phone, 'Shop');
   await setOffline(phone, true);

@@ -52,7 +52,7 @@ export async function loseMachine(site: Site): Promise<void> {
   cpSync(copy, machine.local('/srv/my-app/backups'), { recursive: true });
   await machine.run(codeOf('Restore', 'chown'));
   const restored = await machine.run(codeOf('Restore', 'npm run restore'));
-  expect(restored).toContain('Share links that end: 1');
+  expect(restored).toContain('Rows of shareLink that are left out: 1');
   expect(restored).toContain('Was anybody removed from a workspace');
 
   // These are the page's three steps for locking out a removed member.

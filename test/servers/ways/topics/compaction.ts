@@ -1,9 +1,8 @@
 /**
  * `oxbow compact`. The expiry of commits is tested in test/features/spaces and in the simulation.
  */
-import { watch } from 'node:fs';
-import { dirname } from 'node:path';
-import { globSync } from 'tinyglobby';
+import { globSync, watch } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
 import { nameOf } from '../../cluster/nodes.js';
 import { put, titlesIn, type Site } from '../site.js';
@@ -48,7 +47,7 @@ export function compaction(site: Site): void {
   it('loses nothing if all nodes are killed when the first one begins its copy', async () => {
     const space = site.own('interrupted');
     await put(await site.device('ann'), space, 'kept');
-    const watchers = globSync('**/state/data.mdb', { cwd: site.folder, absolute: true }).map((file) => watch(dirname(file)));
+    const watchers = globSync('**/state/data.mdb', { cwd: site.folder }).map((file) => watch(join(site.folder, dirname(file))));
     const command = site.oxbow('compact', ...site.door());
     await new Promise<void>((begun) => {
       for (const watcher of watchers) watcher.on('change', (_, name) => name === 'incoming' && begun());

@@ -62,6 +62,32 @@ export function constraints(site: Site): void {
     }
   }, 240_000);
 
+  it('of two offline tills that sell the last item, exactly one succeeds', async () => {
+    const [annsDevice, bobsDevice, backend] = await cast();
+    const stockOf = (tx: ReadTx<typeof app>): number => tx.stockMove.index('byProduct').get('tea').sum('amount');
+    for (let round = 0; round < ROUNDS; round++) {
+      const to = site.own(`tills/${round}`);
+      const shops = await Promise.all([annsDevice.open(to), bobsDevice.open(to)]);
+      // In every other round, Bob sells from a space of his own, which another node may have.
+      const tills = [shops[0], round % 2 === 0 ? shops[1] : await bobsDevice.open(site.own(`tills/home-${round}`))];
+      const sales = Array.from({ length: 299 }, (_, at) => ({ id: `earlier ${at}`, product: 'tea', amount: -1 }));
+      await shops[0].mutate.moveStock({ to, moves: [{ id: 'delivery', product: 'tea', amount: 300 }, ...sales] }).until('committed');
+      await expect.poll(() => shops[1].query(stockOf), PATIENT).toBe(1);
+
+      for (const device of [annsDevice, bobsDevice]) device.goOffline();
+      const receipts = tills.map((till, at) => till.mutate.moveStock({ to, moves: [{ id: `till ${at}`, product: 'tea', amount: -1 }] }));
+      expect(shops.map((shop) => shop.query(stockOf))).toEqual([0, 0]);
+      for (const device of [annsDevice, bobsDevice]) device.goOnline();
+
+      const ends = await endsOf(receipts);
+      expect(ends.toSorted()).toEqual(['applied', 'sold-out']);
+      expect(tills.map(({ conflicts }) => conflicts.length)).toEqual(ends.map((end) => Number(end !== 'applied')));
+      const moves = await backend.read([to], (tx) => tx.in(to).stockMove.all(), { timeoutMs });
+      expect(moves.reduce((stock, { amount }) => stock + amount, 0)).toBe(0);
+      await expect.poll(() => shops.map((shop) => shop.query(stockOf, { view: 'committed' })), PATIENT).toEqual([0, 0]);
+    }
+  }, 240_000);
+
   it('a parent is deleted or gets its children, never both, and whoever loses is told', async () => {
     const [annsDevice, bobsDevice, backend] = await cast();
     const results = new Set<string>();

@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { memory } from '@oxbow/sdk';
 import { expect, it, onTestFinished } from 'vitest';
+import { giveThrough, importFile, type Give } from '../../../../packages/server/src/cli/import/import-file.js';
 import { PageSite } from '../../../../packages/server/src/in-page/testing/page-site.js';
 import { app } from '../../../features/spaces/cards-app.js';
 import { endsOf, PATIENT, put, titlesIn, type Site } from '../site.js';
@@ -33,6 +34,29 @@ export function importing(site: Site): void {
     await site.must('space', 'import', rows, '--space', copy, ...door);
     expect(await titlesIn(ann, copy)).toEqual(['final']);
     await site.agree();
+  });
+
+  it('each node names the spaces of an unfinished import, until it starts over', async () => {
+    const spaces = ['a', 'b', 'c'].map((name) => site.own(`closed-${name}`));
+    const file = site.path(site.own('closed'));
+    const write = (title: string) => writeFileSync(file, spaces
+      .map((space) => JSON.stringify({ space, table: 'card', row: { id: title, title } })).join('\n'));
+    const door = site.door(site.nodes.numbers.at(-1));
+    const give = giveThrough({ url: door[1] ?? '', adminTokenFile: door[3] });
+    const stopping: Give = (space, command) =>
+      (command.step === 'end' ? Promise.reject(new Error('killed')) : give(space, command));
+    write('wrong');
+    await expect(importFile(file, {}, stopping)).rejects.toThrow('killed');
+    const closed = `keeps ${spaces.map((space) => `'${space}'`).join(', ')} closed`;
+    for (const command of [['cluster', 'doctor'], ['space', 'list']]) {
+      await expect.poll(async () => (await site.oxbow(...command, ...site.door())).out, PATIENT).toContain(closed);
+    }
+    expect(await site.must('space', 'show', spaces[0] ?? '', ...site.door())).toContain('An import that has not ended');
+
+    write('right');
+    await site.must('space', 'import', file, '--start-over', ...door);
+    const ann = await site.device('ann');
+    for (const space of spaces) expect(await titlesIn(ann, space)).toEqual(['right']);
   });
 
   it('one file fills many spaces', async () => {

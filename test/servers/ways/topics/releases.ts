@@ -49,7 +49,8 @@ export function releases(site: Site): void {
 
   if (site.way.copies > 1) it('a node with an empty disk refuses an unsafe release, too', async () => {
     const unsafe = await bundledApp(site.folder, 'cards-unsafe-release');
-    const node = (await site.nodes.mustLeader() + 1) % site.way.nodes;
+    // After the topic `backups`, the cluster's first list of members has only this node's name.
+    const node = site.way.nodes - 1;
     await site.nodes.signal(node, 'SIGTERM');
     rmSync(site.nodes.data(node), { recursive: true });
     await mustRefuse(node, unsafe);

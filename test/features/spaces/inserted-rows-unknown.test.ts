@@ -1,0 +1,178 @@
+/** After a restore or with a copied device, an edit gets a conflict instead of another's row. */
+import { tabs, type Receipt, type Space } from '@oxbow/sdk';
+import { memory } from '@oxbow/sdk/node';
+import { describe, expect, test } from 'vitest';
+import { COLLECTIONS, type Storage, type Store } from '../../../packages/sdk/src/drivers/storage/storage.js';
+import { MemoryTabs } from '../../../packages/sdk/src/drivers/testing/memory-tabs.js';
+import { promised } from '../../../packages/sdk/src/host/promised.js';
+import { PATIENT, Stage, type StageOptions } from '../../shared/stage/stage.js';
+import { app } from './invoices-app.js';
+
+const APPLIED = { kind: 'applied' };
+const TAKEN = { kind: 'rejected', code: 'row-not-inserted', detail: { isTaken: true } };
+const SHORT_LOG: StageOptions = { server: { limits: { keptEntriesMax: 16 } } };
+
+const decided = (receipt: Receipt) => receipt.until('decided');
+const invoicesIn = (space: Space<typeof app>) =>
+  space.read((tx) => tx.invoice.all().map(({ id, to, sum }) => `${id} ${to} ${sum}`));
+
+/** The backup has Ben's first invoice. Ann has seen his second one too, and is offline. */
+async function begin(options: StageOptions = {}) {
+  const stage = await Stage.start(app, options);
+  const device = await stage.device('ann');
+  const ann = await device.open('team');
+  const home = await device.open('home');
+  const ben = await (await stage.device('ben')).open('team');
+  await decided(ben.mutate.add({ to: 'Acme' }));
+  const backup = await stage.backUp();
+  await decided(ben.mutate.add({ to: 'Apex' }));
+  await invoicesIn(ann);
+  device.goOffline();
+  const restore = async (from = backup, count = 1): Promise<void> => {
+    await stage.restore(from);
+    await expect.poll(() => invoicesIn(ben), PATIENT).toHaveLength(count);
+  };
+  const comeBack = (receipts: readonly Receipt[]) => {
+    device.goOnline();
+    return Promise.all(receipts.map(decided));
+  };
+  return { stage, device, ann, home, ben, restore, comeBack };
+}
+
+describe("if a restore has lost a teammate's insert,", () => {
+  test.each(['a single server', 'partitions'] as const)('edits leave the next row with its key alone on %s', async (kind) => {
+    const { device, ann, ben, restore, comeBack } = await begin({ kind });
+    const edits = [1, 2].map((id) => ann.mutate.setSum({ id, sum: 900 }));
+    edits.push(ann.mutate.remove({ id: 2 }));
+    for (const name of ['home-1', 'home-2', 'home-3']) {
+      const home = await device.open(name);
+      edits.push(...[1, 2].map((id) => home.mutate.setSumThere({ space: 'team', id, sum: 900 })));
+    }
+    await restore();
+    await decided(ben.mutate.add({ to: 'Bolt' }));
+    await decided(ben.mutate.setSum({ id: 1, sum: 5 }));
+
+    expect(await comeBack(edits)).toMatchObject([APPLIED, TAKEN, TAKEN, APPLIED, TAKEN, APPLIED, TAKEN, APPLIED, TAKEN]);
+    expect(await invoicesIn(ben)).toEqual(['1 Acme 900', '2 Bolt 0']);
+  });
+
+  test('an edit leaves an own row alone that has moved to its key, and can be retried', async () => {
+    const { ann, restore, comeBack } = await begin();
+    ann.mutate.add({ to: 'Bolt' });
+    ann.mutate.ensureNote({ id: 'plan' });
+    const edits = [ann.mutate.editNote({ id: 'plan', text: 'edited' }), ann.mutate.setSum({ id: 2, sum: 900 })];
+    await restore();
+
+    expect(await comeBack(edits)).toMatchObject([APPLIED, TAKEN]);
+    expect(await Promise.all(ann.conflicts.map((conflict) => decided(conflict.retry())))).toEqual([APPLIED]);
+  });
+
+  test('an edit is rejected once the log no longer shows who has the key', async () => {
+    const { ann, ben, restore, comeBack } = await begin(SHORT_LOG);
+    const edit = ann.mutate.setSum({ id: 2, sum: 900 });
+    await restore();
+    ben.mutate.add({ to: 'Bolt' });
+    for (let count = 0; count < 100; count++) await decided(ben.mutate.useTag('filler'));
+
+    expect(await comeBack([edit])).toMatchObject([TAKEN]);
+  });
+
+  test('a queue that is longer than the log has no conflict for the rows of the backup', async () => {
+    const { ann, ben, restore, comeBack } = await begin(SHORT_LOG);
+    const edits = Array.from({ length: 200 }, (_, sum) => ann.mutate.setSum({ id: 1, sum }));
+    await restore();
+    await decided(ben.mutate.add({ to: 'Bolt' }));
+    await comeBack(edits);
+
+    expect(ann.conflicts).toEqual([]);
+  });
+
+  test('an edit leaves the row alone that a newer backup brings back', async () => {
+    const { stage, device, ann, ben, restore, comeBack } = await begin();
+    const newer = await stage.backUp();
+    await restore();
+    await decided(ben.mutate.add({ to: 'Bolt' }));
+    device.goOnline();
+    await expect.poll(() => invoicesIn(ann), PATIENT).toEqual(['1 Acme 0', '2 Bolt 0']);
+    device.goOffline();
+    const edit = ann.mutate.setSum({ id: 2, sum: 900 });
+    await stage.restore(newer);
+
+    expect(await comeBack([edit])).toMatchObject([TAKEN]);
+  });
+});
+
+test('an edit is rejected if a restore has lost an own insert whose home is closed', async () => {
+  const { stage, device, ann, home, ben, restore, comeBack } = await begin();
+  const backup = await stage.backUp();
+  await comeBack([home.mutate.addThere({ space: 'team', to: 'Bush' })]);
+  await invoicesIn(ann);
+  await home.close();
+  device.goOffline();
+  const edit = ann.mutate.setSum({ id: 3, sum: 900 });
+  await restore(backup, 2);
+  await decided(ben.mutate.add({ to: 'Bolt' }));
+
+  expect(await comeBack([edit])).toMatchObject([TAKEN]);
+});
+
+test('after an import into a new server, an edit is rejected only for a key that was taken since', async () => {
+  const { stage, device, ann, ben, comeBack } = await begin();
+  const file = stage.path('team.jsonl');
+  await stage.oxbow('space', 'export', 'team', '--to', file, ...stage.accessFlags);
+  device.goOnline();
+  await decided(ben.mutate.add({ to: 'Axis' }));
+  await invoicesIn(ann);
+  device.goOffline();
+  const edits = [2, 3].map((id) => ann.mutate.setSum({ id, sum: 900 }));
+  await stage.restartOn(stage.path('new-data'));
+  await stage.accept();
+  await stage.oxbow('space', 'import', file, '--space', 'team', ...stage.accessFlags);
+  const cem = await (await stage.device('cem')).open('team');
+  await decided(cem.mutate.add({ to: 'Bolt' }));
+
+  expect(await comeBack(edits)).toMatchObject([APPLIED, TAKEN]);
+});
+
+/** Copies a store that tabs can share, like the folder of a browser profile. */
+async function copyOf(storage: Storage): Promise<Storage> {
+  const copy = memory();
+  const from = await promised<Store>((done) => storage.open(done));
+  const to = await promised<Store>((done) => copy.open(done));
+  for (const collection of COLLECTIONS) {
+    const pairs = await promised<readonly (readonly [string, string])[]>((done) =>
+      from.read(collection, { from: '', to: '\uffff' }, done));
+    await promised<void>((done) => to.write(pairs.map(([key, value]) => ({ kind: 'put', collection, key, value })), done));
+  }
+  for (const store of [from, to]) await promised<void>((done) => store.close(done));
+  return copy;
+}
+
+test("an edit in another tab is rejected if a copy's update with the ID of its insert has left the log", async () => {
+  const stage = await Stage.start(app, SHORT_LOG);
+  const browser = (storage: Storage) => {
+    const all = new MemoryTabs();
+    return (offline: boolean) =>
+      stage.device('ann', { storage, offline, sync: [tabs({ driver: all.tab((task) => void setTimeout(task)) })] });
+  };
+  const storage = memory();
+  const first = await browser(storage)(false);
+  await decided((await first.open('team')).mutate.useTag('first commit'));
+  await first.close();
+  const tabOfCopy = browser(await copyOf(storage));
+  const copy = [await tabOfCopy(true), await tabOfCopy(true)] as const;
+  const editing = await copy[0].open('team');
+  const insert = (await copy[1].open('team')).mutate.add({ to: 'Acme' });
+  await expect.poll(() => editing.query((tx) => tx.invoice.has(1))).toBe(true);
+  const edit = editing.mutate.setSum({ id: 1, sum: 900 });
+  await edit.until('saved');
+  const tabOfOriginal = browser(storage);
+  await (await tabOfOriginal(false)).open('team');
+  const original = await (await tabOfOriginal(false)).open('team');
+  expect(original.mutate.add({ to: 'Apex' }).id).toEqual(insert.id);
+  for (let count = 0; count < 100; count++) await decided(original.mutate.useTag('filler'));
+
+  for (const tab of copy) tab.goOnline();
+
+  expect(await decided(edit)).toMatchObject(TAKEN);
+});
