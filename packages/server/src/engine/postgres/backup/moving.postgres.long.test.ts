@@ -188,7 +188,10 @@ test('waiting updates are done exactly once after a move into the database, and 
   const data = fresh('first');
   let source = ['--data', data];
   const port = await freePort();
-  let running = await start({ data }, port);
+  // The log is trimmed, but keeps the device's last commit. Without that one, the server couldn't
+  // tell the move from a restore that has lost rows, and would reject the edits.
+  const keptEntriesMax = 8;
+  let running = await start({ data }, port, keptEntriesMax);
   const replica = await replicaOf(running);
   const home = await replica.open('home');
   const long = '語'.repeat(390);
@@ -209,7 +212,7 @@ test('waiting updates are done exactly once after a move into the database, and 
     await backupCommand().parseAsync(['--to', file, ...source], { from: 'user' });
     source = place === 'database' ? ['--engine', postgres.url, '--engine-schema', url.schema] : ['--data', place.data];
     await restoreCommand().parseAsync(['--from', file, ...source], { from: 'user' });
-    running = await start(place, port);
+    running = await start(place, port, keptEntriesMax);
     replica.goOnline();
     for (const receipt of waiting) expect(await receipt.until('committed')).toEqual({ kind: 'applied' });
     expect(home.conflicts).toEqual([]);
