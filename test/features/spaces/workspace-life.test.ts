@@ -107,6 +107,17 @@ describe('deleting', () => {
     expect(site.reports.filter((message) => message.includes('threw'))).toEqual([]);
   });
 
+  test('a backend that still has the rows of an erased workspace updates the homes without a failure', async () => {
+    const { site, bob, workspace } = await party();
+    const members = await site.backend.open(workspaceSpace(workspace));
+    members.close();
+    await deleteSpace(site.access, workspaceSpace(workspace));
+    site.maintain();
+
+    await expect.poll(bob.listed, PATIENT).toEqual([]);
+    expect(site.reports.filter((message) => message.includes('threw'))).toEqual([]);
+  });
+
   test('a workspace whose deletion was rewound before the backend ran is not erased', async () => {
     const { site, ann, workspace } = await party();
     const before = await moment();

@@ -59,8 +59,10 @@ export class WorkspaceBackend {
     try {
       for (const homes of homeBatches([...new Set(allHomes)])) {
         let outcome = await refresh(homes);
-        // One of the spaces was erased just now. The next update counts as newer than that.
+        // One of the spaces was erased just now. The next update counts as newer than that, unless
+        // this replica still has the old rows, which only a read of that space replaces.
         if (outcome.kind === 'rejected' && outcome.code === 'space-deleted') {
+          await this.replica.read([workspaceSpace(workspace), ...homes], () => undefined, { signal });
           outcome = await refresh(homes);
         }
         if (outcome.kind !== 'rejected') continue;
