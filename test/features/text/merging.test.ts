@@ -390,6 +390,22 @@ describe('whatever blocks and marks a writer stores,', () => {
   });
 });
 
+it('a new first task splits no block if the task that its author saw behind it stands in front', async () => {
+  const replica = await openReplica({ app: notes, storage: memory() });
+  onTestFinished(() => replica.close({ discard: true }));
+  const space = await replica.open('team');
+  const text = openText(space, 'write', 'n');
+  const task = { block: [{ type: 'tasks' }, { type: 'task' }, { type: 'paragraph' }], keep: 0 };
+  const ops = [
+    { id: 'task/000', add: task, after: null },
+    { id: 'words/000', add: 'rent', after: 'task/000' },
+    { id: 'first/000', add: task, after: 'words/001', before: 'task/000', shares: 1 },
+  ];
+  for (const op of ops) space.mutate.write({ text: 'n', ops: [op] } as TextEdit);
+  text.flush();
+  expect(text.toString().split('\n')).toContain('rent');
+});
+
 it.each(seeds(runs(100)))('whatever a writer claims to have seen, the text stays readable (seed %i)', async (seed) => {
   const random = new Random(seed);
   const replica = await openReplica({ app: notes, storage: memory() });

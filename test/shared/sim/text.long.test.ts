@@ -11,3 +11,6 @@ test('a simulation with a shared text and watches keeps every guarantee', () =>
 
 test('a change of a block follows its words past a line that was replaced', () =>
   mustHold(75_200_161, 75_200_161, WORLDS['text']));
+
+test('a new first item splits no block if the item that it was put in front of stands elsewhere', () =>
+  mustHold(956_710_588, 956_710_588, WORLDS['text']));

@@ -162,18 +162,29 @@ function findSpot(rows: TextRows, start: TextRow, op: BlockInsert, known?: Part)
   const isFirstChild = shares > add.keep;
   const { next, end, isReached, gap, sibling } = lookAhead(rows, start, op, known);
   invariant(isReached || gap === undefined, 'a gap lies in front of a block that was reached');
+  // A first child has no earlier siblings to go behind, so without its next block it only passes
+  // the words that it would otherwise cut off.
+  if (isFirstChild && !isReached) return { left: endOfWords(rows, start) };
   if (next === undefined) {
     const isAtEnd = end.next === null && !isFirstChild;
     return { left: gap ?? (isAtEnd ? end : start) };
   }
-  // A first child has no earlier siblings to go behind, so without its next block it stays put.
-  if (isFirstChild && !isReached) return { left: start };
 
   // Behind a deleted sibling, the next marker may begin another cell or list.
   const isOpener = isFirstChild && isMarker(known) && known.keep > shares;
   const isRelated = isReached
     && (next.row.id === sibling || next.marker.keep >= shares || isOpener);
   return { left: gap ?? next.left, ...(isRelated && { sibling: next }) };
+}
+
+/** The last visible row of the block in which `start` lies, or `start` if none follows it. */
+function endOfWords(rows: TextRows, start: TextRow): TextRow {
+  let end = start;
+  for (const row of rowsBehind(rows, start)) {
+    if (isMarker(row.parts[0])) break;
+    if (shownIn(row) > 0) end = row;
+  }
+  return end;
 }
 
 /** Walks from `start` to the first marker that the new block must not pass. */
