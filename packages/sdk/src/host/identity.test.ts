@@ -274,4 +274,25 @@ describe('a replica with a damaged disk', () => {
     expect(server.space('room').primary.settledSeq(room.replica)).toBe(3);
     expect(items(found)).toEqual([]);
   });
+
+  it.each([
+    ['first', 0], ['middle', 1], ['last', 2],
+  ])('reports that its %s waiting update has gone while it waited for its committed data', (_which, index) => {
+    const { clock, start, open, disk, room } = withPending();
+    disk.damage('entries', last);
+    const second = start(disk, { offline: true });
+    bump(open(second.host));
+    clock.settle();
+    const repaired = second.storage.copy();
+    repaired.damage('updates', (keys) => keys[index], () => undefined);
+    const third = start(repaired);
+    const found = open(third.host);
+    clock.pass(120_000);
+    expect(third.reports).toEqual(['store-damaged']);
+    // reason: test data may use any text as an id.
+    expect(third.host.facts('room' as SpaceId)?.damage?.message).toContain('may be lost');
+    expect(total(found) + total(found, 'lost')).toBe(3);
+    expect(found.pending()).toEqual([]);
+    expect(found.replica).not.toBe(room.replica);
+  });
 });

@@ -4,7 +4,7 @@ import type { MemoryTab } from '../../drivers/testing/memory-tabs.js';
 import { memory } from '../../drivers/storage/storage-memory.js';
 import { fillable } from '../../drivers/testing/fillable.js';
 import { memoryTransport } from '../../drivers/transport/transport-memory.js';
-import { COLLECTIONS, type Storage, type Store } from '../../drivers/storage/storage.js';
+import { COLLECTIONS, type Collection, type Storage, type Store } from '../../drivers/storage/storage.js';
 import { failed, succeeded } from '../../drivers/storage/store-queue.js';
 import { lockName, type TabDriver } from './tab-driver.js';
 import { ReplicaHealth } from '../../api/health.js';
@@ -12,7 +12,7 @@ import { promised } from '../../host/promised.js';
 import { OxbowError, SDK_VERSION, type SpaceId } from '../../protocol/index.js';
 import { closeTimeoutMs, lingerMs, spacesOpenMax } from '../../protocol/data/limits.js';
 import { writeBundle } from '../../protocol/exchange/bundle.js';
-import { conflictKey } from '../../replica/disk/store-keys.js';
+import { conflictKey, entryKey, updateRecordKey } from '../../replica/disk/store-keys.js';
 import type { SpaceReplica } from '../../replica/space/space.js';
 import { OneSpace } from '../../replica/testing/one-space.js';
 import { shelfApp as app } from '../../replica/testing/shelf-app.js';
@@ -195,6 +195,13 @@ async function damageFirstUpdate(storage: Shared): Promise<void> {
   await promised<void>((done) => store.close(done));
 }
 
+/** Deletes a record, as Chrome may when it repairs a database. */
+async function leaveOut(storage: Shared, collection: Collection, key: string): Promise<void> {
+  const store = await promised<Store>((done) => storage.share(done));
+  await promised<void>((done) => store.write([{ kind: 'delete', collection, key }], done));
+  await promised<void>((done) => store.close(done));
+}
+
 describe('tabs of one profile', () => {
   test('number their own updates, show the updates of the others, and know how far each update has come', async () => {
     const { start, settle } = profile();
@@ -325,6 +332,33 @@ describe('tabs of one profile', () => {
     expect([items(b, 'committed'), b.unsettledCount]).toEqual([['x@a', 'y@a', 'z@a'], 0]);
   });
 
+  test('send an update that builds on a lost one of another tab, if the committed rows are lost too', async () => {
+    const { start, settle, pass, server, storage } = profile();
+    const [one, two] = [await start(), await start()];
+    const [a, b] = [await one.open(), await two.open()];
+    a.mutate('put', put('x'), 1);
+    await pass(1_000);
+    server.stop();
+    const lost = b.mutate('put', put('y'), 2);
+    await settle();
+    a.mutate('put', put('z'), 3);
+    await settle();
+    await two.crash();
+    await one.crash();
+    await leaveOut(storage, 'entries', entryKey(ROOM, 1));
+    const three = await start();
+    (await three.open()).mutate('put', put('zz'), 4);
+    await settle();
+    await three.crash();
+    await leaveOut(storage, 'updates', updateRecordKey(ROOM, lost.id));
+    const four = await start();
+    const room = await four.open();
+    server.isDown = false;
+    await pass(60_000);
+    expect([items(room, 'committed'), room.unsettledCount]).toEqual([['x@a', 'z@a', 'zz@a'], 0]);
+    expect(four.reports).toEqual(['store-damaged']);
+  });
+
   test('report a conflict whose record is missing when another tab takes over', async () => {
     const { start, pass, storage } = profile();
     const one = await start();
@@ -333,9 +367,7 @@ describe('tabs of one profile', () => {
     await two.open();
     const { id } = space.mutate('move', { id: 'x', shelf: 'b' }, 1);
     await pass(1_000);
-    const store = await promised<Store>((done) => storage.share(done));
-    await promised<void>((done) => store.write([{ kind: 'delete', collection: 'meta', key: conflictKey(ROOM, id) }], done));
-    await promised<void>((done) => store.close(done));
+    await leaveOut(storage, 'meta', conflictKey(ROOM, id));
     await one.crash();
     await pass(3_000);
     expect(two.reports).toEqual(['store-damaged']);

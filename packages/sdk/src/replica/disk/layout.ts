@@ -16,7 +16,7 @@ import { PRIMARY, type Hits, type Range, type Shapes } from '../../model/index.j
 import { indexesOf } from '../../model/rows/tables.js';
 import {
   cutPages, invariant, LEDGER_TABLE, ledgerPages,
-  ledgerRow, tabNumberOf,
+  ledgerRow, tabId, tabNumberOf,
   type BaseSnapshot, type CommitEntry, type KeyText, type LedgerLine, type PageRow, type ReplicaId,
   type Row, type SnapshotPage, type Update, type UpdateId,
 } from '../../protocol/index.js';
@@ -356,6 +356,12 @@ export class SpaceLayout implements ReplicaChanges {
   /** The number of the last update that a tab of this browser has made under this id. */
   issuedBy(replica: ReplicaId): number {
     return this.#issued.get(tabNumberOf(this.#head.replica, replica) ?? -1) ?? 0;
+  }
+
+  /** The last update that each tab of this browser has made. */
+  get lastIssued(): UpdateId[] {
+    return [...this.#issued].map(([tabNumber, seq]) =>
+      ({ replica: tabId(this.#head.replica, tabNumber), seq }));
   }
 
   updateRemoved(id: UpdateId): void {

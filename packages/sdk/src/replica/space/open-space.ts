@@ -37,6 +37,7 @@ interface Records extends ReplicaChanges {
   take(): readonly PersistOp[];
   lastBeyond(keptChars: number): number;
   issuedBy(replica: ReplicaId): number;
+  readonly lastIssued: readonly UpdateId[];
   maybeCheckpoint(source: CheckpointSource, budgetChars: number): readonly PersistOp[];
   postpone(ops: readonly PersistOp[]): readonly PersistOp[];
   startOver(content: Content): void;
@@ -87,8 +88,8 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
   /** True if `forbidden` is from the last leader tab, which may not have finished deleting. */
   isRefusalInherited = false;
   readonly right: KnownRight;
-  /** What could not be read when the space was opened. */
-  readonly damage: OxbowError | undefined;
+  /** What was found to be unreadable or missing on disk. */
+  damage: OxbowError | undefined;
   /**
    * The number of this tab. The tab makes updates under this number only when it knows all earlier
    * ones.
@@ -445,12 +446,23 @@ export class OpenSpace<A extends AppDefinition = AppDefinition> {
 
   /**
    * We know now which own updates are committed. Returns true if the others can be sent under their
-   * old ids.
+   * old ids. That needs the last update of every tab, because a server would wait for ever for a
+   * lost one that another tab has built on.
    */
   resume(): boolean {
-    if (!this.replica.resume()) return false;
-    this.#reissue = 'no';
-    return true;
+    const { state } = this.replica.insides;
+    const hasAllLast = this.#layout.lastIssued
+      .every(({ replica, seq }) => seq <= state.knownSeq(replica));
+    if (hasAllLast && this.replica.resume()) {
+      this.#reissue = 'no';
+      return true;
+    }
+    // Without the committed rows, a missing update looked like a committed one.
+    if (this.replica.lost === 'base-lost' && !this.isReissueForced) {
+      this.damage = damageError(this.space, UPDATES_MISSING);
+      this.#owner.report(this.damage);
+    }
+    return false;
   }
 
   reissue(replica: ReplicaId): void {
@@ -561,7 +573,7 @@ const UNKEPT: Records = {
   baseReplaced: nothing, headChanged: nothing,
   conflictPut: nothing, conflictRemoved: nothing,
   undoPut: nothing, undoRemoved: nothing, recoverableCommitsReplaced: nothing,
-  noteAdded: nothing, added: [], erase: nothing,
+  noteAdded: nothing, added: [], lastIssued: [], erase: nothing,
 };
 
 const UPDATES_MISSING: SpaceDamage = { keys: [], base: false, identity: true };
