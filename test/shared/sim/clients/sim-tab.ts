@@ -671,7 +671,8 @@ export class SimTab implements Viewer, Customer {
     // The tab that writes the store may have given the update a new id since.
     if (swarm.restore !== undefined && !isKept) return;
     // A page that was left hears late of its last write, which the next page may have reissued.
-    if (!isKept && disk.holdsReissued(space, id)) return;
+    // Once the update is committed under its new id, that record is deleted too.
+    if (!isKept && (disk.holdsReissued(space, id) || this.#truthOf(space).everBorn(updateKey(id)))) return;
     if (!disk.isRewritten || disk.holds(space, id) || this.#truthOf(space).everHeld(updateKey(id))) return;
     throw new Violation('an update that is reported as saved is on disk', `${updateKey(id)} at ${this.name}`);
   }
