@@ -15,6 +15,12 @@ describe('a simulation of servers and clients with faults', () => {
   test('begins an outage only after the removal of a node that waits for the clocks', () =>
     mustHold(75_000_005, 75_000_005));
 
+  test('sends the updates of a tab that build on lost ones of another tab, after the rows were lost too', () =>
+    mustHold(1_787_631_901, 1_787_631_901));
+
+  test('lets a returning page call an update saved that the next page has committed under a new id', () =>
+    mustHold(1_787_631_911, 1_787_631_911));
+
   test.each([1, 11, 21])('keeps every guarantee in a mesh of peers with the ten seeds from %i on', async (from) => {
     await mustHold(from, from + 9, { servers: 1, browsers: 0, peers: 1 });
   });
