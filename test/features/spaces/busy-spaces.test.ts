@@ -1,5 +1,5 @@
 /** The server's compression of busy spaces, read by the client's two kinds of inflater. */
-import { deflateRawSync } from 'node:zlib';
+import { deflateRawSync, deflateSync } from 'node:zlib';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { memory, openReplica, server } from '@oxbow/sdk/node';
 import { server as pageServer } from '@oxbow/sdk';
@@ -117,9 +117,9 @@ describe('a server', () => {
   test('compresses a frame once for all readers with the same past', () => {
     const busy = new BusySpaces();
     const links = Array.from({ length: 100 }, () => new Link(busy));
-    vi.mocked(deflateRawSync).mockClear();
+    vi.mocked(deflateSync).mockClear();
     for (let at = 0; at < 12; at++) for (const link of links) link.send(commit('a', `${at}`));
-    expect(deflateRawSync).toHaveBeenCalledTimes(10);
+    expect(deflateSync).toHaveBeenCalledTimes(10);
   });
 
   test('bounds the pasts of all links together', () => {

@@ -2,7 +2,7 @@
  * Compresses frames for clients that have asked for it. Each large frame is compressed by itself,
  * so a connection keeps no state of zlib, and clients that get the same frame share the work.
  */
-import { deflateRawSync, deflateSync } from 'node:zlib';
+import { deflateSync } from 'node:zlib';
 import { Cache, CacheRoom } from '../../space/store/cache-room.js';
 import { valueBytes } from '../../transactions/row-bytes.js';
 import { binaryFrame } from './text-frame.js';
@@ -37,7 +37,7 @@ export class DeflatedFrames {
 }
 
 /** Small tables and buffers are set up faster, and are enough for a short text. */
-const SMALL = { ...LEVEL, memLevel: 5, chunkSize: 1_024 };
+const SMALL = { ...LEVEL, windowBits: 14, memLevel: 5, chunkSize: 1_024 };
 
 /**
  * Returns the end of a stream in the format of zlib that holds `past` and then `text`, with one
@@ -45,29 +45,25 @@ const SMALL = { ...LEVEL, memLevel: 5, chunkSize: 1_024 };
  * checksum covers both texts, so a client with another past gets an error instead of wrong data.
  */
 export function deflateAfter(past: string, text: string): string {
-  const [dictionary, plain] = [Buffer.from(past), Buffer.from(text)];
-  const blocks = deflateRawSync(plain, past === '' ? SMALL : { ...SMALL, dictionary });
-  return blocks.toString('latin1') + adler32([dictionary, plain]);
+  const plain = Buffer.from(text);
+  if (past === '') return deflateSync(plain, SMALL).toString('latin1', HEADER_BYTES);
+  // zlib writes the checksum of a dictionary after the header, and that of the text at the end.
+  const stream = deflateSync(plain, { ...SMALL, dictionary: Buffer.from(past) });
+  const end = stream.length - ADLER_BYTES;
+  const ofPast = stream.readUInt32BE(HEADER_BYTES);
+  stream.writeUInt32BE(joinedAdler(ofPast, stream.readUInt32BE(end), plain.length), end);
+  return stream.toString('latin1', HEADER_BYTES + ADLER_BYTES);
 }
 
+const HEADER_BYTES = 2;
+const ADLER_BYTES = 4;
 const ADLER_BASE = 65_521;
-/** For this many bytes, both sums stay small integers, which V8 adds far faster than large ones. */
-const ADLER_RUN_BYTES = 2_048;
 
-/** The checksum of RFC 1950, which `node:zlib` does not export. */
-function adler32(parts: readonly Buffer[]): string {
-  let low = 1;
-  let high = 0;
-  for (const bytes of parts) {
-    for (let start = 0; start < bytes.length; start += ADLER_RUN_BYTES) {
-      const end = Math.min(start + ADLER_RUN_BYTES, bytes.length);
-      for (let at = start; at < end; at++) {
-        low += bytes[at] ?? 0;
-        high += low;
-      }
-      low %= ADLER_BASE;
-      high %= ADLER_BASE;
-    }
-  }
-  return String.fromCharCode(high >> 8, high & 0xff, low >> 8, low & 0xff);
+/** The checksum of two texts in a row, like zlib's `adler32_combine`, which Node doesn't export. */
+function joinedAdler(first: number, second: number, secondBytes: number): number {
+  // The low half is 1 plus the sum of all bytes, and the high half adds it up after each byte.
+  const firstSum = (first & 0xffff) - 1 + ADLER_BASE;
+  const low = (firstSum + (second & 0xffff)) % ADLER_BASE;
+  const high = ((first >>> 16) + (second >>> 16) + secondBytes * firstSum) % ADLER_BASE;
+  return high * 0x1_0000 + low;
 }

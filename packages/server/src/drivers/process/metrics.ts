@@ -76,7 +76,12 @@ export function createMetrics({ engine, version, figures }: MetricsParts): Metri
   }
   gauges.get('engine_info')?.gauge.set({ engine, version }, 1);
 
+  /** Every turn counts something, and prom-client would validate and hash labels each time. */
+  const uncounted = new Map<NodeCounter, number>();
+
   const rendered = async () => {
+    for (const [counter, by] of uncounted) add(`${counter}_total`, by);
+    uncounted.clear();
     const now = figures();
     readLag();
     for (const { gauge, read } of gauges.values()) {
@@ -99,7 +104,7 @@ export function createMetrics({ engine, version, figures }: MetricsParts): Metri
       if (CODE.test(code) && codes.size < REJECTION_CODES_MAX) codes.add(code);
       add('rejections_total', 1, { code: codes.has(code) ? code : 'other' });
     },
-    count: (counter, by) => add(`${counter}_total`, by),
+    count: (counter, by) => void uncounted.set(counter, (uncounted.get(counter) ?? 0) + by),
     observe: (histogram, value) => {
       const [name, units] = OF_GROUPS[histogram];
       record(name, value / units);
