@@ -129,9 +129,10 @@ export type ChangeLog = (fill: (batch: Batch) => void) => void;
  * True if the update must run again, because one of the changes in `above` affects what it has
  * read.
  */
-export function isMet({ onlyRead, execution, rank }: LogEntry, above: Touches): boolean {
+export function isMet(entry: LogEntry, above: Touches): boolean {
+  const { onlyRead, onlyReadHash, execution, rank } = entry;
   if (onlyRead === undefined) return above.meets(execution.reads, rank);
-  return above.meetsRow(onlyRead.table, onlyRead.key, rank);
+  return above.mayHave(onlyReadHash) && above.meetsRow(onlyRead.table, onlyRead.key, rank);
 }
 
 export const refusalOf = (

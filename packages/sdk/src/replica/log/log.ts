@@ -32,6 +32,7 @@ import { inCausalOrder } from './causal-order.js';
 import { EntryList, isLeft } from './entry-list.js';
 import { hasLowerStamp } from './lamport-clock.js';
 import type { FinalOutcome, Stage, UpdateReceipt } from './receipt.js';
+import { hashOf } from '../primitives/key-hash.js';
 import { seek } from '../primitives/seek.js';
 
 /** The execution of an update that has not run yet. */
@@ -71,6 +72,8 @@ export class LogEntry {
    * update in the log, and for a single row that check is quick.
    */
   onlyRead: { readonly table: string; readonly key: KeyText } | undefined;
+  /** The hash of that row's key, with which most checks need not load the key from memory. */
+  onlyReadHash = 0;
   /** What the first run wrote: what the user asked for. */
   attempt: readonly Effect[] = NOT_RUN.effects;
   stage: Stage = 'local';
@@ -155,6 +158,7 @@ export class LogEntry {
     const isFirst = before === NOT_RUN;
     this.stale = false;
     this.onlyRead = onlyReadOf(execution);
+    if (this.onlyRead !== undefined) this.onlyReadHash = hashOf(this.onlyRead.key);
     if (isFirst) this.attempt = written;
     const isOutcomeSame = !isFirst && sameValue(before.outcome, execution.outcome);
     const areEffectsSame = !isFirst && sameEffects(before.effects, written);

@@ -8,6 +8,7 @@
 import { explain } from '../../protocol/data/explain.js';
 import { invariant } from '../../protocol/index.js';
 import type { KeyText } from '../../protocol/index.js';
+import { hashOf } from '../primitives/key-hash.js';
 import type { TentativeRow } from './version.js';
 
 /** The first length of the list of slots. The length is always a power of two. */
@@ -75,14 +76,4 @@ export class RowTable {
     this.size = 0;
     for (const row of rows) this.add(row);
   }
-}
-
-/**
- * FNV-1a. The high bits are mixed into the low ones, because keys that count up would otherwise
- * collide.
- */
-function hashOf(key: KeyText): number {
-  let hash = 0;
-  for (let i = 0; i < key.length; i++) hash = Math.imul(hash ^ key.charCodeAt(i), 0x01000193);
-  return hash ^ (hash >>> 15);
 }

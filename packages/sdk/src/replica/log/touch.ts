@@ -15,6 +15,7 @@ import type { KeyText, Row } from '../../protocol/index.js';
 import type { Overlay } from './overlay.js';
 import { isWithin, indexKeysIn } from './index-keys.js';
 import type { TentativeRow, Version } from './version.js';
+import { hashOf } from '../primitives/key-hash.js';
 import { seek } from '../primitives/seek.js';
 
 /**
@@ -69,6 +70,8 @@ export class Touches {
   readonly #base: Reader;
   readonly #overlay: Overlay;
   readonly #byTable = new Map<string, Map<KeyText, Touch>>();
+  /** Has the hash of each touched key, and perhaps others. */
+  #hashes = new Set<number>();
   /** The index keys of the touched rows, by table and index. */
   readonly #indexKeys = new Map<string, Map<string, TouchedIndex>>();
 
@@ -85,6 +88,11 @@ export class Touches {
   /** Undefined if the batch has not touched the row. */
   get(table: string, key: KeyText): Touch | undefined {
     return this.#byTable.get(table)?.get(key);
+  }
+
+  /** False if the batch has touched no row whose key has this hash. */
+  mayHave(hash: number): boolean {
+    return this.#hashes.has(hash);
   }
 
   /** True if no row of any other table was touched. */
@@ -108,6 +116,7 @@ export class Touches {
     const old = this.#overlay.written(table, key)?.copy();
     const touch = { table, key, oldBase, base: oldBase, old };
     touches.set(key, touch);
+    this.#hashes.add(hashOf(key));
     if (this.#indexKeys.size > 0) this.#list(touch);
     return touch;
   }
@@ -132,6 +141,7 @@ export class Touches {
    */
   dropQuiet(lowest: number): Touches {
     const loud = new Touches(this.#shapes, this.#base, this.#overlay);
+    loud.#hashes = this.#hashes;
     for (const [table, touches] of this.#byTable) {
       const kept = new Map<KeyText, Touch>();
       touches.forEach((touch, key) => {
