@@ -148,7 +148,7 @@ large and start take both, too, and:
 start also takes:
   --firefox        run in Firefox, without --write-docs
 costs takes both, too, and:
-  --before COMMIT  also measure the SDK of this commit
+  --before COMMIT  also measure the SDK and the server of this commit
 import takes both, too, and:
   --metrics a,b    some of single, partitions and postgres
 storm takes both, too, and:

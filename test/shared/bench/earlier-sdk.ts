@@ -5,12 +5,13 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Plugin } from 'esbuild';
 
-const root = fileURLToPath(new URL('../../../', import.meta.url));
+export const root = fileURLToPath(new URL('../../../', import.meta.url));
 
-/** Unpacks the SDK's source at that commit into a new folder, and makes a bundle use it. */
+/** Unpacks the SDK and the server of that commit into a new folder. The plugin bundles that SDK. */
 export function sdkOf(commit: string, folder: string): Plugin {
   mkdirSync(folder);
-  const input = execFileSync('git', ['archive', commit, 'packages/sdk', 'tsconfig.base.json'], { cwd: root, maxBuffer: Infinity });
+  const paths = ['packages/sdk', 'packages/server', 'tsconfig.base.json'];
+  const input = execFileSync('git', ['archive', commit, ...paths], { cwd: root, maxBuffer: Infinity });
   execFileSync('tar', ['-x'], { cwd: folder, input });
   const sdk = join(folder, 'packages/sdk');
   const { exports } = JSON.parse(readFileSync(join(sdk, 'package.json'), 'utf8'));

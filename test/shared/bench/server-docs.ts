@@ -122,6 +122,9 @@ export const TABLES = {
     ['a write under a live list, µs', 'oxbow.write_us'],
     ['a keystroke with an update of its own, µs', 'oxbow.key_us'],
     ['1,000 commits make 1,000 pending updates run again, ms', 'oxbow.rebase_ms'],
+    ['the server commits an `insert`, µs', 'oxbow.insert_us'],
+    ['the same for an `update`, µs', 'oxbow.update_us'],
+    ['the same for a `put`, µs', 'oxbow.put_us'],
   ]],
   teammate: [[
     ['100 clients and 5 writes a second', 'Oxbow', 'Hocuspocus', 'Hocuspocus with a sync'],
