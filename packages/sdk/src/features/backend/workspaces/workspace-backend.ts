@@ -62,7 +62,8 @@ export class WorkspaceBackend {
         // One of the spaces was erased just now. The next update counts as newer than that, unless
         // this replica still has the old rows, which only a read of that space replaces.
         if (outcome.kind === 'rejected' && outcome.code === 'space-deleted') {
-          await this.replica.read([workspaceSpace(workspace), ...homes], () => undefined, { signal });
+          const spaces = [workspaceSpace(workspace), ...homes];
+          await this.replica.read(spaces, () => undefined, { signal });
           outcome = await refresh(homes);
         }
         if (outcome.kind !== 'rejected') continue;
