@@ -24,6 +24,10 @@ interface Fields extends Omit<
   readonly overwritten?: readonly PackedEffect[] | undefined;
   readonly left?: readonly PackedEffect[] | undefined;
 }
+interface UndoFields extends Omit<UndoRecord, 'args' | 'suspected'> {
+  readonly args: Packed;
+  readonly suspected?: string;
+}
 interface Rejected {
   readonly kind: 'rejected';
   readonly code: string;
@@ -62,14 +66,18 @@ export function readConflict(text: string): ConflictRecord {
   };
 }
 
-export const undoText = ({ id, csn, name, version, args, isPartial, undone }: UndoRecord): string =>
-  JSON.stringify({ id, csn, name, version, args: pack(args), isPartial, undone });
+export function undoText(record: UndoRecord): string {
+  const { id, csn, name, version, args, isPartial, undone } = record;
+  const suspected = record.suspected && conflictText(record.suspected);
+  return JSON.stringify({ id, csn, name, version, args: pack(args), isPartial, undone, suspected });
+}
 
 /** `text` must be an undamaged result of `undoText`. */
 export function readUndo(text: string): UndoRecord {
   // reason: the record's checksum shows that `undoText` has written this text.
-  const fields = exactJson(text) as Omit<UndoRecord, 'args'> & { readonly args: Packed };
-  return { ...fields, args: unpack(fields.args) };
+  const { args, suspected, ...fields } = exactJson(text) as UndoFields;
+  const record = { ...fields, args: unpack(args) };
+  return suspected === undefined ? record : { ...record, suspected: readConflict(suspected) };
 }
 
 function rejection({ code, detail }: Rejected): Outcome {

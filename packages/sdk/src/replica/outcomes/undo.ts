@@ -11,6 +11,7 @@ import { updateKey } from '../../protocol/index.js';
 import { undosMax } from '../../protocol/data/limits.js';
 import type { Needs, OxbowError, UpdateId, Value } from '../../protocol/index.js';
 import type { Receipt, UpdateReceipt } from '../log/receipt.js';
+import type { ConflictRecord } from './conflict.js';
 
 /**
  * How to undo one committed update: by the mutation `name` with `args`. The record is kept until
@@ -29,6 +30,8 @@ export interface UndoRecord {
   readonly args: Value;
   /** See `KnownInverse`. */
   readonly isPartial?: true | undefined;
+  /** The conflict that the update becomes if its pending undo loses a value (stale-undos.ts). */
+  readonly suspected?: ConflictRecord | undefined;
 }
 
 /** A committed update that cannot be undone, or, without an `error`, that has nothing to undo. */
