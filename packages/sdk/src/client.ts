@@ -177,8 +177,11 @@ export class Client<A extends AppDefinition> {
    * try {
    *   await client.signOut(user);
    * } catch (error) {
-   *   if (!(error instanceof OxbowError) || error.code !== 'unsent-work') throw error;
-   *   if (confirm('Lose your unsent changes?')) await client.signOut(user, { discard: true });
+   *   // Only `unsent-work` has `work`, and testing for it also narrows its type.
+   *   if (!(error instanceof OxbowError && error.work)) throw error;
+   *   if (confirm(`Log out and lose your unsent work (${error.work.updates} updates)?`)) {
+   *     await client.signOut(user, { discard: true });
+   *   }
    * }
    * ```
    */
