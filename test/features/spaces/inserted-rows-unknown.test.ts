@@ -56,6 +56,15 @@ describe("if a restore has lost a teammate's insert,", () => {
     expect(await invoicesIn(ben)).toEqual(['1 Acme 900', '2 Bolt 0']);
   });
 
+  test('a new reference leaves the next row with its key alone', async () => {
+    const { ann, ben, restore, comeBack } = await begin();
+    const lines = [1, 2].map((invoice) => ann.mutate.addLine({ id: `for ${invoice}`, invoice }));
+    await restore();
+    await decided(ben.mutate.add({ to: 'Bolt' }));
+
+    expect(await comeBack(lines)).toMatchObject([APPLIED, TAKEN]);
+  });
+
   test('an edit leaves an own row alone that has moved to its key, and can be retried', async () => {
     const { ann, restore, comeBack } = await begin();
     ann.mutate.add({ to: 'Bolt' });
@@ -175,4 +184,42 @@ test("an edit in another tab is rejected if a copy's update with the ID of its i
   for (const tab of copy) tab.goOnline();
 
   expect(await decided(edit)).toMatchObject(TAKEN);
+});
+
+describe.each(['at once', 'one by one'])('if the rolled-back commits of a device are sent again %s,', (pace) => {
+  /** Ann has lost two invoices with their sums, and a line. Returns the outcomes of the retries. */
+  async function sendAgain({ isKeyTaken }: { isKeyTaken: boolean }) {
+    const { stage, device, ann, ben, restore, comeBack } = await begin();
+    const backup = await stage.backUp();
+    await comeBack([
+      ann.mutate.add({ to: 'First' }), ann.mutate.add({ to: 'Second' }), ann.mutate.setSum({ id: 3, sum: 30 }),
+      ann.mutate.setSum({ id: 4, sum: 40 }), ann.mutate.addLine({ id: 'paper', invoice: 3 }), ann.mutate.setSum({ id: 1, sum: 10 }),
+    ]);
+    device.goOffline();
+    await restore(backup, 2);
+    if (isKeyTaken) await decided(ben.mutate.add({ to: 'Bolt' }));
+    device.goOnline();
+    await expect.poll(() => ann.conflicts, PATIENT).toHaveLength(6);
+    const retries: Receipt[] = [];
+    for (const conflict of ann.conflicts) {
+      const retry = conflict.retry();
+      retries.push(retry);
+      if (pace === 'one by one') await decided(retry);
+    }
+    return { outcomes: await comeBack(retries), invoices: await invoicesIn(ben) };
+  }
+
+  test('they are all applied while their keys are free', async () => {
+    expect(await sendAgain({ isKeyTaken: false })).toEqual({
+      outcomes: [APPLIED, APPLIED, APPLIED, APPLIED, APPLIED, APPLIED],
+      invoices: ['1 Acme 10', '2 Apex 0', '3 First 30', '4 Second 40'],
+    });
+  });
+
+  test('the edits leave the rows alone that have their keys now', async () => {
+    expect(await sendAgain({ isKeyTaken: true })).toMatchObject({
+      outcomes: [APPLIED, APPLIED, TAKEN, TAKEN, TAKEN, APPLIED],
+      invoices: ['1 Acme 10', '2 Apex 0', '3 Bolt 0', '4 First 0', '5 Second 0'],
+    });
+  });
 });

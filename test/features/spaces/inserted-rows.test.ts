@@ -177,6 +177,30 @@ describe('an edit of a pending row is applied', () => {
   });
 });
 
+describe('a reference to a pending row', () => {
+  test.each(['Acme', 'Blocked'])('is rejected if the invoice to %s has lost its key to a teammate', async (to) => {
+    const { ann, ben, comeBack } = await begin();
+    ann.mutate.add({ to });
+    const line = ann.mutate.addLine({ id: 'paper', invoice: 1 });
+    await decided(ben.mutate.add({ to: 'Bolt' }));
+
+    expect(await comeBack(line)).toEqual(NOT_INSERTED);
+    expect(await ben.read((tx) => tx.line.all())).toEqual([]);
+  });
+
+  test('is applied if the insert has kept its key, or has found the row there already', async () => {
+    const { ann, ben, comeBack } = await begin(SHORT_LOG);
+    ann.mutate.add({ to: 'Acme' });
+    const lines = Array.from({ length: 100 }, (_, index) => ann.mutate.addLine({ id: `${index}`, invoice: 1, tag: 'office' }));
+    await decided(ben.mutate.addLine({ id: 'ink', tag: 'office' }));
+    const shown = new Set<string>();
+    ann.subscribe(() => lines.forEach(({ outcome }) => shown.add(outcome.kind)));
+
+    expect(await Promise.all(lines.map(comeBack))).toEqual(lines.map(() => APPLIED));
+    expect([...shown]).toEqual(['applied']);
+  });
+});
+
 describe('if the insert of a counter is rejected, and the next update inserts it instead,', () => {
   const BLOCKED = { kind: 'rejected', code: 'blocked' };
 

@@ -12,6 +12,9 @@ const tables = {
   invoice: table<Invoice>()({ key: 'id' }),
   note: table<{ id: string; text: string }>()({ key: 'id' }),
   tag: table<{ id: string; uses: number }>()({ key: 'id' }),
+  line: table<{ id: string; invoice: number | null; tag: string | null }>()({
+    key: 'id', indexes: { byInvoice: ['invoice'], byTag: ['tag'] }, references: { invoice: 'invoice', tag: 'tag' },
+  }),
   audit: table<{ id: number }>()({ key: 'id' }),
 };
 const define = mutation<typeof tables>();
@@ -67,6 +70,13 @@ export const app = defineApp({
     setLastSum: define({
       args: unchecked<number>(),
       apply: (tx, sum) => tx.invoice.update(tx.invoice.scan().reverse().first()?.id ?? 0, { sum }),
+    }),
+    addLine: define({
+      args: unchecked<{ id: string; invoice?: number; tag?: string }>(),
+      apply(tx, { id, invoice = null, tag = null }) {
+        if (tag !== null && !tx.tag.has(tag)) tx.tag.insert({ id: tag, uses: 0 });
+        tx.line.insert({ id, invoice, tag });
+      },
     }),
     remove: define({ args: unchecked<{ id: number }>(), apply: (tx, { id }) => tx.invoice.delete(id) }),
     addThere: define({

@@ -145,11 +145,8 @@ function outcomeOf(run: Run, args: Value): Outcome {
   }
 }
 
-function refusalOfEdit(run: Run, hasThrown: boolean): Outcome | undefined {
-  const { transaction, others, missed } = run;
-  if (!missed?.length) return undefined;
-  return refusalByMissed(transaction, others?.transactions.values() ?? [], missed, hasThrown);
-}
+const refusalOfEdit = (run: Run, hasThrown: boolean): Outcome | undefined =>
+  (run.missed?.length ? refusalByMissed(run, run.missed, hasThrown) : undefined);
 
 /**
  * Makes the spaces available that the mutation names for these arguments. Returns a rejection if

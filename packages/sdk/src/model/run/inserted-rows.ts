@@ -11,11 +11,13 @@
 import { updateKey } from '../../protocol/index.js';
 import type { EditedRow, Effect, KeyText, Outcome, SpaceId, Update } from '../../protocol/index.js';
 import { quickHash } from '../../protocol/wire/replaced-rows.js';
+import type { AppDefinition } from '../define/definition.js';
 import { OUTCOME_TABLE } from '../rows/outcome-row.js';
 import type { Reader } from '../rows/reader.js';
 import { hasHash, rowHash, tableOfHash } from '../rows/row-hash.js';
 import type { Transaction } from '../rows/transaction.js';
-import { keyText } from '../values/key.js';
+import { fieldText, keyText } from '../values/key.js';
+import type { Written } from './constraints.js';
 import type { Execution, Part } from './execution.js';
 
 export const ROW_NOT_INSERTED = 'row-not-inserted';
@@ -36,12 +38,33 @@ export const isCorrection = ({ table, row }: Effect): boolean =>
 export const standInKey = (edit: EditedRow): KeyText =>
   correctionKey(`${updateKey(edit)} ${edit.at} ${quickHash(edit.space)}`);
 
-/** Calls `meet` for the rows that the update of this run may edit. */
+type RowName = Pick<Effect, 'table' | 'key'>;
+const NO_ROWS: readonly RowName[] = [];
+
+/** The rows to which written rows point by the `references` of their tables, each one once. */
+export function rowsReferredToBy(
+  effects: readonly Effect[], { constraintsByTable }: AppDefinition,
+): readonly RowName[] {
+  if (constraintsByTable === undefined) return NO_ROWS;
+  const rows = new Map<string, RowName>();
+  for (const { table, row } of effects) {
+    if (row === null) continue;
+    for (const { field, target } of constraintsByTable.get(table)?.references ?? []) {
+      const key = fieldText(row[field]);
+      rows.set(`${target} ${key}`, { table: target, key });
+    }
+  }
+  return [...rows.values()];
+}
+
+/** Calls `meet` for the rows that the update of this run may edit or refer to. */
 export function forEachUsedRow(
-  run: Execution, home: SpaceId, meet: (space: SpaceId, table: string, key: KeyText) => void,
+  run: Execution, home: SpaceId, app: AppDefinition,
+  meet: (space: SpaceId, table: string, key: KeyText, isReference?: true) => void,
 ): void {
   const meetAll = ({ effects, reads }: Part, of: SpaceId): void => {
     for (const { table, key } of effects) meet(of, table, key);
+    for (const { table, key } of rowsReferredToBy(effects, app)) meet(of, table, key, true);
     // A run that writes nothing here may write on the server, and only its reads say where.
     if (effects.length > 0) return;
     for (const [table, keys] of reads.keys) for (const key of keys) meet(of, table, key);
@@ -71,6 +94,20 @@ export function rowsMadeBy(
 }
 
 /**
+ * The rows of `inserts` that a successful run has neither made nor given another key, such as a tag
+ * that a teammate had added already. Later updates may refer to them, but not edit them.
+ */
+export function rowsFoundBy(
+  { inserts = [] }: Update, { outcome, steps }: Pick<Done, 'outcome' | 'steps'>,
+  made: readonly number[],
+): readonly number[] {
+  const hasApplied = outcome.kind === 'applied' || outcome.kind === 'alternative';
+  if (!hasApplied || steps === undefined) return [];
+  const movedIn = new Set(made.filter((row) => !hasHash(inserts, row)).map(tableOfHash));
+  return inserts.filter((row) => !hasHash(made, row) && !movedIn.has(tableOfHash(row)));
+}
+
+/**
  * The edits whose rows this run has inserted itself, which makes it a *stand-in* for their inserts.
  * But if one of its own rows is missing from that table, it may only have moved to the free key.
  */
@@ -91,24 +128,31 @@ export function wasMadeByStandIn(edit: EditedRow, rows: Pick<Reader, 'row'>): bo
 
 /** True if the committed insert has surely made this row. `rows` are those of its home. */
 export function wasMade(edit: EditedRow, rows: Pick<Reader, 'row'>): boolean {
-  const { made, insertedAt } = rows.row(OUTCOME_TABLE, correctionKey(updateKey(edit))) ?? {};
+  const correction = rows.row(OUTCOME_TABLE, correctionKey(updateKey(edit)));
+  const { made, found, insertedAt } = correction ?? {};
   const { seq = 0 } = rows.row(OUTCOME_TABLE, correctionKey(edit.replica)) ?? {};
   const isAsShown = !edit.needsProof && edit.seq > Number(seq);
   if (!Array.isArray(made)) return isAsShown;
+  const isFound = edit.isReference === true && Array.isArray(found) && hasHash(found, edit.row);
   // A correction with another time is that of a copy's update, which proves nothing.
-  return hasHash(made, edit.row) && (isAsShown || insertedAt === edit.at);
+  return (isFound || hasHash(made, edit.row)) && (isAsShown || insertedAt === edit.at);
 }
 
 /**
- * Returns the rejection of a run that has changed one of the `missed` rows, or has thrown after
- * looking one up. `isTaken` says that another row has such a key, which a retry would change.
+ * Returns the rejection of a run that has changed one of the `missed` rows or referred to one, or
+ * has thrown after looking one up. `isTaken` says that another row has such a key, which a retry
+ * would use.
  */
 export function refusalByMissed(
-  home: Transaction, others: Iterable<Transaction>, missed: readonly number[], hasThrown: boolean,
+  { app, transaction: home, others }: Pick<Written, 'app' | 'transaction' | 'others'>,
+  missed: readonly number[], hasThrown: boolean,
 ): Outcome | undefined {
   let detail: { readonly table: string; readonly isTaken: boolean } | undefined;
-  for (const transaction of [home, ...others]) {
-    for (const { table, key } of hasThrown ? keysReadBy(transaction) : transaction.effects()) {
+  for (const transaction of [home, ...others?.transactions.values() ?? []]) {
+    const effects = transaction.effects();
+    const used =
+      hasThrown ? keysReadBy(transaction) : [...effects, ...rowsReferredToBy(effects, app)];
+    for (const { table, key } of used) {
       const row = rowHash(transaction.space, table, key);
       if (detail?.isTaken || hasHash(home.inserted, row) || !hasHash(missed, row)) continue;
       transaction.readKey(table, key);
@@ -118,6 +162,6 @@ export function refusalByMissed(
   return detail && { kind: 'rejected', code: ROW_NOT_INSERTED, detail };
 }
 
-const keysReadBy = (transaction: Transaction): Pick<Effect, 'table' | 'key'>[] =>
+const keysReadBy = (transaction: Transaction): RowName[] =>
   [...transaction.reads().keys]
     .flatMap(([table, keys]) => [...keys].map((key) => ({ table, key })));

@@ -243,6 +243,8 @@ export interface EditedRow extends UpdateId {
    * row has got its key in a rebase.
    */
   readonly needsProof: boolean;
+  /** Set if the update only refers to the row, so it is enough that the insert has found it. */
+  readonly isReference?: true | undefined;
   /**
    * Set by the sender once the insert has left its log. `unsure` means that it has left without a
    * commit that the sender knows to exist. `committed` is only said of an insert of another home.

@@ -173,10 +173,10 @@ const SETTLED = [undefined, 'committed', 'unsure'] as const;
  * each time as the difference to the one before.
  */
 function editTuple(edit: EditedRow, index: number, all: readonly EditedRow[]): unknown[] {
-  const { seq, at, row, needsProof, settled, replica, space } = edit;
+  const { seq, at, row, needsProof, isReference = false, settled, replica, space } = edit;
   const last = all[index - 1];
   const isSame = last?.replica === replica && last.space === space;
-  const flags = Number(needsProof) + 2 * SETTLED.indexOf(settled);
+  const flags = Number(needsProof) + 2 * SETTLED.indexOf(settled) + 8 * Number(isReference);
   return [seq, row, flags, at - (last?.at ?? 0), ...isSame ? [] : [replica, space]];
 }
 
@@ -189,7 +189,8 @@ function readEdits(value: unknown): EditedRow[] {
     const at = (last?.at ?? 0) + integer(later, 'at', Number.MIN_SAFE_INTEGER);
     return last = {
       ...idIn({ replica, seq }), space: spaceId(space, 'space'), row: integer(row, 'row'),
-      at: integer(at, 'at'), needsProof: flags % 2 === 1, settled: SETTLED[flags >> 1],
+      at: integer(at, 'at'), needsProof: flags % 2 === 1, settled: SETTLED[(flags >> 1) % 4],
+      ...(flags >= 8 && { isReference: true }),
     };
   });
 }

@@ -21,6 +21,7 @@ import {
   conflictRecord, type ConflictRecord, type Conflicts, type FinalOutcome, type Settlement,
 } from '../outcomes/conflict.js';
 import type { UndoRecord, Undos } from '../outcomes/undo.js';
+import { insertsOf, withLostRows } from './lost-inserts.js';
 import {
   isLost, lastToReturn, ownCommits, priorAt, timeUsAfter, withinRoom, withoutRows, withPlace,
   type Committer,
@@ -135,11 +136,13 @@ export class HistoryChange {
     // Own commits may outlast their replica id in the list of former ones.
     const older = new Set(own.flatMap((one) =>
       (isOwnCommit(one, isKnown, user) || one.body?.rescued ? [] : one.id.replica)));
-    return rolledBack({
+    const gone = rolledBack({
       before, after, tables, user, kept: own, isOwn: (id) => isKnown(id) || older.has(id),
       returns: isRecoveringHistory(history) ? mayReturn : undefined, lostUpTo, former,
       ...this.#compareIds(own, before),
     });
+    const { space, layers: { runner } } = this.#state;
+    return { ...gone, records: withLostRows(gone.records, own, space, runner.app) };
   }
 
   /**
@@ -202,7 +205,7 @@ export class HistoryChange {
    * because somebody else may take the key now. In a recovery, the server reviews them instead.
    */
   nameLostInserts(own: readonly CommitEntry[], { records }: RolledBack): void {
-    const { space, history, layers: { log, neighbours } } = this.#state;
+    const { space, history, layers: { log, neighbours, runner } } = this.#state;
     const lost = new Set(records.map(({ id }) => updateKey(id)));
     this.#lostInserts = insertsOf(own.filter(({ id }) => lost.has(updateKey(id))), space, true);
     if (log.size === 0) return;
@@ -216,9 +219,10 @@ export class HistoryChange {
       const named = new Set(execution.inserted);
       for (const { row } of update.edits ?? []) named.add(row);
       const more: EditedRow[] = [];
-      forEachUsedRow(execution, space, (of, table, key) => {
+      forEachUsedRow(execution, space, runner.app, (of, table, key, isReference) => {
         const row = rowHash(of, table, key);
-        if (!named.has(row)) more.push(...edits.get(row) ?? []);
+        if (named.has(row)) return;
+        for (const edit of edits.get(row) ?? []) more.push({ ...edit, isReference });
       });
       if (more.length === 0) continue;
       entry.update = { ...update, edits: [...update.edits ?? [], ...more] };
@@ -335,17 +339,4 @@ export class HistoryChange {
     if (id.seq > ledger.seqOf(id.replica)) return undefined;
     return outcomeIn(base, id)?.outcome ?? shown;
   }
-}
-
-/** The last insert of each row among these own commits of the home `space`. */
-function insertsOf(own: readonly CommitEntry[], space: SpaceId, needsProof: boolean): EditedRow[] {
-  const inserts = new Map<number, EditedRow>();
-  for (const { id, body } of own) {
-    if (body === undefined) continue;
-    const { replica, seq } = body.formerly ?? id;
-    for (const row of body.context.inserted ?? []) {
-      inserts.set(row, { replica, seq, at: body.at, space, row, needsProof });
-    }
-  }
-  return [...inserts.values()];
 }

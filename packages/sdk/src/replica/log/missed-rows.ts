@@ -6,7 +6,7 @@
 import type { Execution, Tables } from '../../model/index.js';
 import { hasHash } from '../../model/rows/row-hash.js';
 import {
-  rowsMadeBy, standInKey, standsInFor, wasMade, wasMadeByStandIn,
+  rowsFoundBy, rowsMadeBy, standInKey, standsInFor, wasMade, wasMadeByStandIn,
 } from '../../model/run/inserted-rows.js';
 import type { EditedRow, SpaceId, UpdateId } from '../../protocol/index.js';
 import type { LogEntry, TentativeLog } from './log.js';
@@ -23,9 +23,12 @@ interface Rows {
 
 /** Thousands of edits may ask about one run that has inserted thousands of rows. */
 const madeBy = new WeakMap<Execution, readonly number[]>();
+const foundBy = new WeakMap<Execution, readonly number[]>();
 const madeInsteadBy = new WeakMap<Execution, ReadonlySet<string>>();
 
-export const missedRowsOf = (layers: Rows, entry: LogEntry): readonly number[] | undefined =>
+type Placed = Pick<LogEntry, 'update' | 'rank'>;
+
+export const missedRowsOf = (layers: Rows, entry: Placed): readonly number[] | undefined =>
   entry.update.edits?.filter((edit) => !isMade(edit, layers, entry)).map(({ row }) => row);
 
 /** Call it after each run, so that later edits find a stand-in without searching the log. */
@@ -36,7 +39,7 @@ export function noteStandIn({ standIns }: TentativeLog, entry: LogEntry, run: Ex
   }
 }
 
-function isMade(edit: EditedRow, layers: Rows, { rank }: LogEntry): boolean {
+function isMade(edit: EditedRow, layers: Rows, { rank }: Placed): boolean {
   const isHere = edit.space === layers.runner.space;
   const home = isHere ? layers : layers.neighbours?.layersOf(edit.space);
   // Only the server knows what has happened in a space that is closed here.
@@ -52,6 +55,11 @@ function isMade(edit: EditedRow, layers: Rows, { rank }: LogEntry): boolean {
 function hasMade({ update, execution }: LogEntry, edit: EditedRow): boolean {
   const made = madeBy.get(execution) ?? rowsMadeBy(update, execution, edit.space);
   madeBy.set(execution, made);
+  if (edit.isReference && !hasHash(made, edit.row)) {
+    const found = foundBy.get(execution) ?? rowsFoundBy(update, execution, made);
+    foundBy.set(execution, found);
+    return hasHash(found, edit.row);
+  }
   return hasHash(made, edit.row);
 }
 

@@ -7,7 +7,7 @@
 import { updateKey } from '../../protocol/index.js';
 import * as limits from '../../protocol/data/limits.js';
 import type {
-  Context, Effect, Needs, UpdateId, Value, VersionVector,
+  Context, Effect, Needs, Update, UpdateId, Value, VersionVector,
 } from '../../protocol/index.js';
 import { CHANGED_MEANWHILE } from '../../protocol/wire/replaced-rows.js';
 import type { LogEntry } from '../log/log.js';
@@ -75,6 +75,11 @@ export interface ConflictRecord {
    * had first.
    */
   readonly firstId?: UpdateId | undefined;
+  /**
+   * The rows that the lost commit has inserted, and those of own lost inserts that it has used. A
+   * retry takes both over, because somebody else may have these keys by then.
+   */
+  readonly lostRows?: Pick<Update, 'inserts' | 'edits'> | undefined;
   /** The lost commits of other devices that came before this one. A retry names them. */
   readonly lost?: VersionVector | undefined;
   /** The pending updates that its author had seen before a restore. A retry names them too. */

@@ -10,15 +10,18 @@ import type { Layers } from '../log/layers.js';
 import type { LogEntry } from '../log/log.js';
 import type { TentativeRow } from '../log/version.js';
 
-/** Returns the same update if there is nothing to record. */
+/**
+ * Returns the same update if there is nothing to record. The retry of a lost commit keeps what it
+ * has taken over from that commit.
+ */
 export function withEditedRows(
   update: Update, run: Execution, { space, layers }: { space: SpaceId; layers: Layers },
 ): Update {
   const { outcome, inserted } = run;
   // An update that isn't applied yet may insert its rows in a rebase.
-  const inserts = inserted ?? (outcome.kind === 'applied' ? undefined : []);
-  const edits: EditedRow[] = [];
-  const meet = (of: SpaceId, table: string, key: KeyText): void => {
+  const inserts = update.inserts ?? inserted ?? (outcome.kind === 'applied' ? undefined : []);
+  const edits = [...update.edits ?? []];
+  const meet = (of: SpaceId, table: string, key: KeyText, isReference?: true): void => {
     const there = of === space ? layers : layers.neighbours?.layersOf(of);
     const written = there?.overlay.written(table, key);
     if (written === undefined) return;
@@ -27,10 +30,11 @@ export function withEditedRows(
     for (const { firstId, home = of, update: insert } of insertersOf(written, row)) {
       const { replica, seq } = firstId;
       const needsProof = !hasHash(insert.inserts, row);
-      edits.push({ replica, seq, at: insert.at, space: home, row, needsProof });
+      const edit = { replica, seq, at: insert.at, space: home, row, needsProof };
+      edits.push(isReference ? { ...edit, isReference } : edit);
     }
   };
-  forEachUsedRow(run, space, meet);
+  forEachUsedRow(run, space, layers.runner.app, meet);
   if (edits.length === 0) return inserts ? { ...update, inserts } : update;
   if (edits.length > 1) edits.sort((a, b) => compareTexts(a.replica, b.replica));
   // A list that grew has reserved room for many more elements.

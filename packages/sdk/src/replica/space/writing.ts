@@ -19,6 +19,7 @@ import { withEditedRows } from './edited-rows.js';
 import { withNeededNamed } from '../identity/naming.js';
 import { dated } from '../identity/reissue.js';
 import { LogEntry } from '../log/log.js';
+import { missedRowsOf } from '../log/missed-rows.js';
 import type { Layers } from '../log/layers.js';
 import type { Runner } from '../log/runner.js';
 import { noteReplacedRows } from './replaced-rows.js';
@@ -42,6 +43,8 @@ export interface Call {
   /** What a retry adds to its context. See `contextOfRetry`. */
   readonly follows?: Partial<Update['context']>;
   readonly retries?: Needs['retries'];
+  /** The rows that the lost commit has inserted, and those of lost inserts that it has used. */
+  readonly lostRows?: Pick<Update, 'inserts' | 'edits'> | undefined;
 }
 
 export interface NewUpdate {
@@ -65,6 +68,10 @@ export function firstRun<A extends AppDefinition>(
     const maySeenBeCut = entry.update.context.seen?.length === limits.awaitedMax;
     // The other spaces must know during the first run that this is an undo (predecessors.ts).
     if (undoes) entry.update = { ...entry.update, needs: needsOf([], 'reject', undoes) };
+    if (call.lostRows) {
+      entry.update = { ...entry.update, ...call.lostRows };
+      entry.missed = missedRowsOf(layers, { update: entry.update, rank: Infinity });
+    }
     const execution = layers.neighbours?.run(layers, entry)
       ?? runner.run(entry, layers.overlay.top, undefined, true);
     // An undo gives stored rows back, with the fields of newer releases.
@@ -153,7 +160,7 @@ function noteRows<A extends AppDefinition>(
   state: SpaceState<A>, entry: LogEntry, run: Execution,
 ): void {
   const { inserts, edits, context } = entry.update = withEditedRows(entry.update, run, state);
-  if (edits) entry.missed = NONE_MISSED;
+  if (edits) entry.missed ??= NONE_MISSED;
   const rows = (inserts?.length ?? 0) + (edits?.length ?? 0);
   const fields = context.replaced?.reduce((sum, row) => sum + (row[4]?.length ?? 0), 0) ?? 0;
   if (rows > ROWS_SURELY_FIT || fields > FIELDS_SURELY_FIT) mustFit(entry.update);

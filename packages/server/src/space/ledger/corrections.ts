@@ -8,9 +8,9 @@
  * absence of a correction proves nothing.
  */
 import {
-  checksum, correctionKey, hasHash, limits, OUTCOME_TABLE, rowsMadeBy, standInKey, updateKey,
-  wasMade, wasMadeByStandIn, type EditedRow, type Effect, type Execution, type KeyText, type Reader,
-  type ReplicaId, type SpaceId, type Update, type UpdateId,
+  checksum, correctionKey, hasHash, limits, OUTCOME_TABLE, rowsFoundBy, rowsMadeBy, standInKey,
+  updateKey, wasMade, wasMadeByStandIn, type EditedRow, type Effect, type Execution, type KeyText,
+  type Reader, type ReplicaId, type SpaceId, type Update, type UpdateId,
 } from '@oxbow/sdk/internal';
 import type { Proof } from '../../transactions/message.js';
 import type { Author } from './author.js';
@@ -24,6 +24,8 @@ interface Correction {
   /** Its time. */
   readonly insertedAt: number;
   readonly made: readonly number[];
+  /** The result of `rowsFoundBy`, unless it is empty. */
+  readonly found?: readonly number[];
 }
 
 /** What has become of an update. `made` is undefined unless the result of its run counts. */
@@ -131,8 +133,10 @@ export class Corrections {
     const key = correctionKey(updateKey(inserter));
     // A copy of a device may give one ID to two updates, and an edit could mean either of them.
     const { made: byCopy } = correctionIn(rows, key) ?? {};
+    const found = byCopy === undefined ? rowsFoundBy(update, result, made) : [];
     const correction: Correction = {
       inserter, insertedAt: at, made: byCopy?.filter((hash) => hasHash(made, hash)) ?? made,
+      ...(found.length > 0 && { found }),
     };
     const row = { csn: nextCsn(), replica: id.replica, ...correction };
     return { table: OUTCOME_TABLE, key, row };

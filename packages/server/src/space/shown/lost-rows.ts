@@ -5,8 +5,9 @@
  * before it. If the commits no longer tell, it is rejected. See docs/internals/inserted-rows.md.
  */
 import {
-  hasHash, isRecoveringHistory, profileOf, rowHash, wasCommitted, type CommitEntry, type Effect,
-  type Reader, type ReadSet, type SpaceId, type Update,
+  hasHash, isRecoveringHistory, profileOf, rowHash, rowsReferredToBy, wasCommitted,
+  type AppDefinition, type CommitEntry, type Effect, type Reader, type ReadSet, type SpaceId,
+  type Update,
 } from '@oxbow/sdk/internal';
 import type { EditedRows } from '../../transactions/message.js';
 import { importMarkOf, isImportOfGroup } from '../store/import-mark.js';
@@ -36,11 +37,13 @@ export interface Edits {
 type Dated = Pick<CommitEntry, 'csn' | 'at'>;
 
 /**
- * The rows that a run changes in one space, and which its author may have seen as committed ones.
- * Undefined if there are none, or if the update doesn't name a history for that space.
+ * The rows that a run changes or refers to in one space, and which its author may have seen as
+ * committed ones. Undefined if there are none, or if the update names no history for that space.
  */
-export function editedRowsOf(update: Update, space: SpaceId, run: Edits): EditedRows | undefined {
-  const { effects, reads } = run;
+export function editedRowsOf(
+  update: Update, space: SpaceId, run: Edits, app: AppDefinition,
+): EditedRows | undefined {
+  const { effects = [], reads } = run;
   const { histories, dates, spaces, was } = update.context;
   const history = histories?.[space];
   const at = dates?.[space];
@@ -49,13 +52,15 @@ export function editedRowsOf(update: Update, space: SpaceId, run: Edits): Edited
     return undefined;
   }
   const pending = [...update.inserts ?? [], ...update.edits?.map(({ row }) => row) ?? []];
-  const rows = effects?.filter((effect) => {
-    const { table, key, row } = effect;
-    // A `put` that hasn't read its row means whichever row has the key.
-    const isEdit = isOfApp(effect) && (row === null || reads?.keys.get(table)?.has(key) === true);
-    return isEdit && (pending.length === 0 || !hasHash(pending, rowHash(space, table, key)));
-  });
-  if (!rows?.length) return undefined;
+  const wasRead = ({ table, key }: Pick<Effect, 'table' | 'key'>): boolean =>
+    reads?.keys.get(table)?.has(key) === true;
+  // A `put` that hasn't read its row means whichever row has the key.
+  const edited = effects.filter((one) => isOfApp(one) && (one.row === null || wasRead(one)));
+  // Only a new reference is looked up.
+  const referredTo = rowsReferredToBy(effects, app).filter(wasRead);
+  const rows = [...edited, ...referredTo].filter(({ table, key }) =>
+    pending.length === 0 || !hasHash(pending, rowHash(space, table, key)));
+  if (rows.length === 0) return undefined;
   return {
     history, at, csn: spaces?.[space] ?? 0, replica: update.id.replica, madeAt: update.at,
     rows: rows.map(({ table, key }) => ({ table, key })),
