@@ -1,6 +1,6 @@
 /** Planted bugs in the rules of constraints (../constraints/). */
 import { CLEAN, FAIR, HOLDS } from '../constraints/checks.js';
-import { NO_FALSE_CONFLICT, OWN_ROW, OWN_ROW_SHOWN } from '../constraints/tickets.js';
+import { NO_FALSE_CONFLICT, OWN_REFERENCE, OWN_ROW, OWN_ROW_SHOWN } from '../constraints/tickets.js';
 import type { PlantedBug } from './planted-bug.js';
 
 const EXECUTE = 'packages/sdk/src/model/run/execute.ts';
@@ -76,6 +76,14 @@ export const CONSTRAINT_BUGS: readonly PlantedBug[] = [
     put: 'made.length === inserts.length',
     // Otherwise a device would show the misplaced edit before the commits are checked.
     without: { file: 'test/shared/sim/checks/oracle.ts', find: '  checkShownTickets(space, client.name);\n', put: '' },
+  },
+  {
+    name: 'references-name-no-insert',
+    what: 'a new row refers to the row that has taken the key of a pending one',
+    breaks: OWN_REFERENCE, home,
+    file: 'packages/sdk/src/model/run/inserted-rows.ts',
+    find: 'meet(of, table, key, true);',
+    put: 'void [table, key];',
   },
   {
     name: 'lost-rows-are-not-checked',

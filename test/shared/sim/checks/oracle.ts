@@ -41,6 +41,7 @@ function rowsOf(tx: SimTx & Partial<ReadTx<StockTables & SheetTables & TicketTab
     ...(tx.shelf && { shelf: tx.shelf.all().map((row) => [row.id, row] as const) }),
     ...(tx.sheet && { sheet: tx.sheet.all().map((row) => [row.id, row] as const) }),
     ...(tx.tally && { tally: tx.tally.all().map((row) => [row.id, row] as const) }),
+    ...(tx.stub && { stub: tx.stub.all().map((row) => [row.id, row] as const) }),
     ...(tx.ticket && { ticket: tx.ticket.all().map((row) => [row.id, row] as const) }),
     booking: tx.booking.all().map((row) => [row.id, row] as const),
     counter: tx.counter.all().map((row) => [row.id, row] as const),

@@ -36,7 +36,7 @@ export function unlessImpossible<T>(undo: () => T): T | undefined {
  * An editor makes new edits instead, and authors.ts expects each post and answer only once. The
  * retry of a stamp would be meant for whichever ticket has its key by then.
  */
-const NEVER_RETRIED = new Set(['write', 'post', 'answer', 'stamp', 'stampThere']);
+const NEVER_RETRIED = new Set(['write', 'post', 'answer', 'stamp', 'stampThere', 'stampStub']);
 
 /** Users retry what has surely not taken effect. They repeat an undo by undoing again. */
 export const isRetried = ({ name, outcome, undoes }: ConflictRecord): boolean =>

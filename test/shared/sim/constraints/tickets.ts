@@ -2,7 +2,7 @@
  * Tickets take their keys from a counter, so devices that are apart give the same key to different
  * ones. A ticket says which call has made it, and a stamp adds which ticket its author was looking
  * at. No mutation compares the two, so the rows themselves show an edit that has landed on another
- * row than the one that its author saw.
+ * row than the one that its author saw. A stub says the same about the ticket to which it refers.
  */
 import { mutation, reject, table, unchecked, type ReadTx, type Tx } from '@oxbow/sdk/internal';
 import type { SpaceReplica } from '../../../../packages/sdk/src/replica/space/space.js';
@@ -12,6 +12,7 @@ import type { Swarm } from '../swarm.js';
 import type { Random } from '../world/random.js';
 
 export const OWN_ROW = 'an edit of a pending row lands on that row';
+export const OWN_REFERENCE = 'a reference to a pending row points to that row';
 export const OWN_ROW_SHOWN = 'a device shows an edit of a pending row only on that row';
 export const NO_FALSE_CONFLICT = 'an edit of a row that its insert has made is not refused';
 
@@ -36,13 +37,23 @@ interface Stamp {
   readonly meant: number;
 }
 
+interface Stub {
+  readonly id: string;
+  readonly ticket: string;
+  readonly meant: number;
+}
+
 /** A counter that only one replica writes, and that is inserted by whichever call finds none. */
 interface Tally {
   readonly id: string;
   readonly count: number;
 }
 
-export const ticketTables = { ticket: table<Ticket>()({ key: 'id' }), tally: table<Tally>()({ key: 'id' }) };
+export const ticketTables = {
+  ticket: table<Ticket>()({ key: 'id' }),
+  stub: table<Stub>()({ key: 'id', indexes: { byTicket: ['ticket'] }, references: { ticket: 'ticket' } }),
+  tally: table<Tally>()({ key: 'id' }),
+};
 export type TicketTables = typeof ticketTables;
 
 function issue(tx: Tx<TicketTables>, { wish }: Issue, home: string): void {
@@ -59,6 +70,10 @@ const server = { check: (_tx: unknown, { isRefused }: Issue) => !isRefused || re
 export const ticketMutations = {
   issue: define({ args: unchecked<Issue>(), apply: (tx, args, { space }) => issue(tx, args, space), server }),
   stamp: define({ args: unchecked<Stamp>(), apply: (tx, args, { space }) => stamp(tx, args, space) }),
+  stampStub: define({
+    args: unchecked<Stamp>(),
+    apply: (tx, { wish, id, meant }) => tx.stub.insert({ id: `s${wish}`, ticket: id, meant }),
+  }),
   tally: define({
     args: unchecked<Issue & { id: string }>(),
     apply(tx, { id }) {
@@ -110,6 +125,7 @@ export function drawTicket(
     return { name: `issue${suffix}`, args: { wish, isRefused: random.chance(0.15), ...where } };
   }
   const { id, maker } = random.pick(pending);
+  if (to === home && wish % 4 === 0) return { name: 'stampStub', args: { wish, id, meant: maker } };
   return { name: `stamp${suffix}`, args: { wish, id, meant: maker, ...where } };
 }
 
@@ -133,6 +149,9 @@ export function checkTickets(truth: Truth, space: string, deeds: Record<string, 
       }
     }
     for (const { table: name, row } of effects) {
+      if (name === 'stub' && row !== null && tickets.get(String(row['ticket']))?.maker !== row['meant']) {
+        throw new Violation(OWN_REFERENCE, `${space} ${csn} writes ${JSON.stringify(row)}`);
+      }
       if (name !== 'ticket' || row === null) continue;
       // reason: this is a row of that table.
       const ticket = row as unknown as Ticket;
