@@ -244,8 +244,8 @@ export interface TableTx<R, In, K, I> extends TableReadTx<R, K, I> {
    * `key-in-use`. Unless you catch it, that counts as a failed check, so the alternatives and
    * `merge` are tried next.
    *
-   * If the server rejects the insert or gives it another key, the edits that were made to the row
-   * meanwhile are rejected with `row-not-inserted` instead of changing another row.
+   * If the server rejects the insert or gives it another key, the updates that have edited the row
+   * or referred to it meanwhile are rejected with `row-not-inserted` instead of using another row.
    *
    * Errors: those of `put`.
    */
