@@ -10,7 +10,7 @@ import {
   byReplica, highest, isRecoveringHistory, ledgerLineOf, realHistory, updateKey,
 } from '../../protocol/index.js';
 import type {
-  CommitEntry, EditedRow, LedgerLine, Outcome, OxbowError, ReplicaId, SpaceId, Update, UpdateId,
+  CommitEntry, EditedRow, LedgerLine, Outcome, OxbowError, ReplicaId, Update, UpdateId,
 } from '../../protocol/index.js';
 import { isSameOutcome, mayReturn, remarkKey } from '../../protocol/wire/returning.js';
 import type { ReplicaChanges } from '../disk/changes.js';

@@ -5,7 +5,7 @@
 import { compareTexts, type Execution } from '../../model/index.js';
 import { hasHash, rowHash } from '../../model/rows/row-hash.js';
 import { forEachUsedRow } from '../../model/run/inserted-rows.js';
-import type { EditedRow, KeyText, SpaceId, Update } from '../../protocol/index.js';
+import type { KeyText, SpaceId, Update } from '../../protocol/index.js';
 import type { Layers } from '../log/layers.js';
 import type { LogEntry } from '../log/log.js';
 import type { TentativeRow } from '../log/version.js';

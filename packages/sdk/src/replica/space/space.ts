@@ -47,7 +47,7 @@ import type { SpaceInsides } from './space-insides.js';
 import { firstRun, mustHaveRoom, noteFailedRow, type Call } from './writing.js';
 
 /** Set if this call of a mutation undoes or repeats an update. */
-interface Again extends Pick<Call, 'formerly' | 'lostAt' | 'lostIn' | 'follows' | 'retries'> {
+interface Again extends Omit<Call, 'name' | 'args' | 'now'> {
   readonly undoes?: Undone | undefined;
 }
 
