@@ -43,7 +43,7 @@ describe('a conflict', () => {
       bob.mutate.book(blue('twin', 10)),
       bob.mutate.book({ id: 'orphan', room: 'red', hour: 1 }),
       bob.mutate.move({ id: 'nine', hour: 2 }),
-      bob.mutate.addRoom('green'),
+      bob.mutate.addRoom('white'),
       bob.mutate.book(blue('second choice', 10, { orElse: ['green'] })),
     ];
     const first = [
@@ -51,6 +51,7 @@ describe('a conflict', () => {
       ann.mutate.removeRoom('red'),
       ann.mutate.book(blue('nine', 9, { isPaid: true })),
       ann.mutate.addRoom('green'),
+      ann.mutate.addRoom('white'),
     ] as const;
     await committed(ann.mutate.book(blue('unrelated', 20)));
     bobsDevice.goOnline();
@@ -61,7 +62,7 @@ describe('a conflict', () => {
       ['not-unique', [first[0].id]],
       ['reference-missing', [first[1].id]],
       ['paid', [first[2].id]],
-      ['key-in-use', [first[3].id]],
+      ['key-in-use', [first[4].id]],
       ['alternative', [first[0].id, first[3].id]],
     ]);
     expect(inspector.updates('team').slice(0, 6).map(({ constraint }) => constraint).reverse()).toEqual([
