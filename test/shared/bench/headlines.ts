@@ -17,11 +17,6 @@ interface Headline {
   readonly table?: string;
   /** The columns with which that of Oxbow is compared. */
   readonly others: readonly string[];
-  /**
-   * The ratios of repeated runs, by column, where they differ by more than the noise. The summary
-   * gives the range of these and the table's ratio. Measure them again if a change affects the row.
-   */
-  readonly runs?: Readonly<Record<string, readonly number[]>>;
   readonly isInReadme?: true;
   /** Set for a count of bytes, which is the same in every run. */
   readonly isExact?: true;
@@ -32,9 +27,9 @@ const SYNC = { section: 'Sync servers', others: ['Zero', 'Hocuspocus'] };
 const ETCD = { section: 'Beside etcd', others: ['etcd'] };
 
 const HEADLINES: readonly Headline[] = [
-  { what: 'time until a teammate sees a write, at a light load', row: 'the median with only', ...SYNC, runs: { Hocuspocus: [2, 3.1, 3.3] }, isInReadme: true },
-  { what: 'processor time of the server per write, with 1,000 clients', row: 'processor time', ...SYNC, runs: { Hocuspocus: [1.5, 1.9] }, isInReadme: true },
-  { what: 'the same at a light load', row: 'the same with only', ...SYNC, runs: { Hocuspocus: [2, 2.9] } },
+  { what: 'time until a teammate sees a write, at a light load', row: 'the median with only', ...SYNC, isInReadme: true },
+  { what: 'processor time of the server per write, with 1,000 clients', row: 'processor time', ...SYNC, isInReadme: true },
+  { what: 'the same at a light load', row: 'the same with only', ...SYNC },
   { what: 'memory of the server', row: 'their memory', ...SYNC },
   { what: 'bytes of a first load, with the default settings', row: 'first load', ...SYNC, isExact: true },
   { what: 'the same if the others compress, too', row: 'the same with WebSocket', ...SYNC, isExact: true },
@@ -42,8 +37,8 @@ const HEADLINES: readonly Headline[] = [
   { what: 'time to open 10,000 stored rows', section: BROWSER, row: 'Cold open, all 10,000', others: ['Replicache', 'Dexie'], isInReadme: true },
   { what: 'time to open one day out of 50,000 rows', section: BROWSER, row: 'Cold open, one day', others: ['Replicache', 'Dexie'], isInReadme: true },
   { what: 'time to start an app with 20 tables and 50,000 rows', section: 'Starting an app with 20 tables', row: 'a cold start', others: ['Replicache', 'Dexie'], isInReadme: true },
-  { what: 'time to open a space with 100,000 rows', section: 'A large space', table: 'elapsed time, ms', row: 'cold open', others: ['Replicache', 'Dexie'], runs: { Replicache: [7.8], Dexie: [28.2] }, isInReadme: true },
-  { what: 'time to reapply offline changes (rebase)', section: BROWSER, row: 'Rebase in the same page', others: ['Replicache', 'Yjs (y-indexeddb)'], runs: { 'Yjs (y-indexeddb)': [1.9, 3.3] }, isInReadme: true },
+  { what: 'time to open a space with 100,000 rows', section: 'A large space', table: 'elapsed time, ms', row: 'cold open', others: ['Replicache', 'Dexie'], isInReadme: true },
+  { what: 'time to reapply offline changes (rebase)', section: BROWSER, row: 'Rebase in the same page', others: ['Replicache', 'Yjs (y-indexeddb)'], isInReadme: true },
   { what: 'weight of a first page', section: BROWSER, row: 'Weight of a first page', others: ['Replicache', 'RxDB (Dexie)'], isExact: true },
   { what: 'processor time per commit, 1 writer', row: '1 writer: processor', ...ETCD },
   { what: 'processor time per commit, 64 writers', row: '64 writers: processor', ...ETCD },
@@ -75,13 +70,13 @@ export function readmeWithHeadlines(readme: string, page: string): string {
 
 function summaryOf(page: string, headlines: readonly Headline[], pathToPage: string): string {
   const rows = headlines.map((headline) => {
-    const { what, section, others, runs, isExact } = headline;
+    const { what, section, others, isExact } = headline;
     const figureOf = figuresOf(page, headline);
     const [ahead, level, behind]: [string[], string[], string[]] = [[], [], []];
     for (const other of others) {
       const ratio = figureOf('Oxbow') / figureOf(other);
-      const range = Number.isFinite(ratio) ? rangeText([ratio, ...runs?.[other] ?? []]) : '–';
-      const text = `${range} × ${other.replace(/ \(.*/, '')}`;
+      const factor = Number.isFinite(ratio) ? figureText(ratio) : '–';
+      const text = `${factor} × ${other.replace(/ \(.*/, '')}`;
       if (Math.max(ratio, 1 / ratio) < (isExact ? ROUNDING : NOISE)) level.push(text);
       else (ratio < 1 ? ahead : behind).push(text);
     }
@@ -90,11 +85,6 @@ function summaryOf(page: string, headlines: readonly Headline[], pathToPage: str
   });
   const titles = '| less is better | Oxbow is ahead | level (within the noise) | Oxbow is behind |';
   return `\n\n${[titles, '| --- | --- | --- | --- |', ...rows].join('\n')}\n\n`;
-}
-
-function rangeText(ratios: readonly number[]): string {
-  const [lowest, highest] = [figureText(Math.min(...ratios)), figureText(Math.max(...ratios))];
-  return lowest === highest ? lowest : `${lowest} to ${highest}`;
 }
 
 /** Reads the row of a headline. A figure that is missing is NaN. */

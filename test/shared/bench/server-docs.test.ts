@@ -49,7 +49,7 @@ test('a time within the noise is level, but a weight with the same ratio is not'
   expect(summary).toContain('client](#sync-servers) | 0.8 × Zero |  | 1.2 × Hocuspocus |');
 });
 
-test('a headline gives the range of runs that differ, and can come from a later table', () => {
+test('a headline gives the ratios of its row, which can be in a later table', () => {
   const summary = withHeadlines(`<!-- headlines --><!-- end -->
 ## Sync servers
 | | Oxbow | Zero | Hocuspocus |
@@ -63,6 +63,6 @@ test('a headline gives the range of runs that differ, and can come from a later 
 | cold open | 800 | 100 | 400 |
 
 `);
-  expect(summary).toMatch(/\| 0.1 × Zero \| +\| [\d.]+ to 9 × Hocuspocus/);
-  expect(summary).toMatch(/\| 2 to [\d.]+ × Replicache, 8 to [\d.]+ × Dexie \|/);
+  expect(summary).toMatch(/\| 0.1 × Zero \| +\| 9 × Hocuspocus/);
+  expect(summary).toMatch(/\| 2 × Replicache, 8 × Dexie \|/);
 });

@@ -99,11 +99,10 @@ const NOTES = `- **Durable** means what each library does by default, which is t
 - **One day of 50,000.** Because Oxbow's queries are synchronous, it reads all rows of a space when the space opens,
   whereas Dexie reads only those of the day. Most of that time is spent in the browser's own reading. With
   [a space for each month](benchmarks/features.md#queries-over-many-spaces), Oxbow reads only that month.
-- **Weight** includes sync for RxDB, Oxbow and Replicache, but not \`tabs()\` and \`peers()\`.
+- **Weight** includes sync for RxDB, Oxbow and Replicache. Oxbow's is that of the README's example, with tabs.
   [What a page carries](../decisions/what-a-page-carries.md) explains what Oxbow loads when, and why it isn't less.
   [Sync servers](#sync-servers) has the weight of Zero.
 - **Memory.** Libraries that read from disk keep nothing in memory, while those that answer at once keep all rows.
-  Oxbow also keeps a copy of each row that a query has returned, so that a page can't change the original by mistake.
 - **Noise.** Three runs are enough to show differences of about 30 % or more.`;
 
 function cellsOf(run: ClientRun, metric: MetricName): string[] {
