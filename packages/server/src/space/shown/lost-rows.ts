@@ -76,6 +76,11 @@ export class LostRows {
     this.#parts = parts;
   }
 
+  /** True for nearly every update, whose rows then needn't be listed for `takenIn`. */
+  isOfThisHistory({ context }: Update): boolean {
+    return context.histories?.[this.#parts.space] === this.#parts.history;
+  }
+
   /** The table of a row whose key may belong to another row than the one that the author saw. */
   takenIn(seen: EditedRows | undefined): string | undefined {
     const { history, rows, lastWriters, rowWriters } = this.#parts;
