@@ -57,6 +57,7 @@ const OWN_CODES = ['mutation-failed', 'mutation-unknown', 'args-invalid', 'limit
  * this time all requests get the same text.
  */
 const SHARED_MS = 1_000;
+const UNOBSERVED_MAX = 256;
 
 export function createMetrics({ engine, version, figures }: MetricsParts): Metrics {
   const registry = new Registry();
@@ -78,10 +79,16 @@ export function createMetrics({ engine, version, figures }: MetricsParts): Metri
 
   /** Every turn counts something, and prom-client would validate and hash labels each time. */
   const uncounted = new Map<NodeCounter, number>();
+  /** For the same reason, a histogram gets its values in runs, during which that code stays hot. */
+  const unobserved = new Map([...histograms.keys()].map((name): [string, number[]] => [name, []]));
+  const observeAll = (values: number[], name: string): void => {
+    for (const value of values.splice(0)) histograms.get(name)?.observe(value);
+  };
 
   const rendered = async () => {
     for (const [counter, by] of uncounted) add(`${counter}_total`, by);
     uncounted.clear();
+    unobserved.forEach(observeAll);
     const now = figures();
     readLag();
     for (const { gauge, read } of gauges.values()) {
@@ -94,7 +101,10 @@ export function createMetrics({ engine, version, figures }: MetricsParts): Metri
   const forget = (): void => void (shared = undefined);
 
   const add: Metrics['add'] = (name, by = 1, labels = {}) => counters.get(name)?.inc(labels, by);
-  const record: Metrics['record'] = (name, value) => histograms.get(name)?.observe(value);
+  const record: Metrics['record'] = (name, value) => {
+    const values = unobserved.get(name);
+    if (values?.push(value) === UNOBSERVED_MAX) observeAll(values, name);
+  };
   // A series must exist before its first event, or `increase` misses that event.
   const codes = new Set(OWN_CODES);
   for (const code of codes) add('rejections_total', 0, { code });
