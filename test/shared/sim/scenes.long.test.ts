@@ -4,7 +4,7 @@ import { simulate } from './bundled.js';
 import { HEALING } from './healing.js';
 import { OUTAGES } from './outage.js';
 import { mustHold } from './sweep.js';
-import { FOLDS, SMALL_PAGES } from './worlds.js';
+import { FOLDS, SMALL_PAGES, WORLDS } from './worlds.js';
 
 describe('a simulation of servers and clients with faults', () => {
   test.each(OUTAGES)("serves its clients during the outage '%s', with and without partitions", async (outage) => {
@@ -17,6 +17,9 @@ describe('a simulation of servers and clients with faults', () => {
 
   test('sends the updates of a tab that build on lost ones of another tab, after the rows were lost too', () =>
     mustHold(1_787_631_901, 1_787_631_901));
+
+  test('downloads the offline spaces in a tab that became the leader while the disk was full', () =>
+    mustHold(1_068_825_085, 1_068_825_085, WORLDS['queries']));
 
   test('lets a returning page call an update saved that the next page has committed under a new id', () =>
     mustHold(1_787_631_911, 1_787_631_911));

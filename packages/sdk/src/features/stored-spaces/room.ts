@@ -172,6 +172,8 @@ export class Room<A extends AppDefinition> implements Extension {
       }
       this.#check = undefined;
       if (pieces.ok) this.#reservedIn = store;
+      // A tab that became the leader tab with a full disk must take the store over once more.
+      else if (!this.#host.isStillOurs(store, pieces)) return;
       else if (pieces.error.code !== 'store-full') this.#failure = pieces.error;
       else this.make((made) => { if (!made.ok) this.#failure = made.error; }, false);
       if (!this.#host.isClosed) this.#host.machine.endTurnSoon();
