@@ -96,6 +96,42 @@ describe('an offline undo that erases a number from the server', () => {
     await expectRestorable(team);
   });
 
+  test.for([1, 2])('is found at the next undo if the user has redone the deletion %i times before the sync', async (times) => {
+    const { team, reconnect } = await office();
+    team.mutate.add(null);
+    let redo = team.mutate.remove(null);
+    for (let count = 0; count < times; count++) redo = redo.undo().undo();
+    await reconnect();
+    expect(team.conflicts).toEqual([]);
+    redo.undo();
+    await expectRestorable(team);
+  });
+
+  test('is found at the next undo after a redo and a restart', async () => {
+    const { ann, team, open, reconnect } = await office();
+    team.mutate.add(null);
+    const { id } = team.mutate.remove(null).undo().undo();
+    await reconnect();
+    await ann.close();
+    const again = await (await open()).open('team');
+    again.receipt(id)?.undo();
+    await expectRestorable(again);
+  });
+
+  test('is found at the next undo after a redo if a teammate had set the number', async () => {
+    const { stage, ann, team, reconnect } = await office();
+    team.mutate.save(DRAFT);
+    await reconnect();
+    ann.goOffline();
+    const redo = team.mutate.remove(null).undo().undo();
+    const bens = await (await stage.device('ben')).open('team');
+    await bens.mutate.save({ ...DRAFT, number: 7 }).until('committed');
+    await reconnect();
+    expect(team.conflicts).toEqual([]);
+    redo.undo();
+    await expectRestorable(team);
+  });
+
   test('is found if the row was added from another space', async () => {
     const { ann, team, reconnect } = await office();
     const home = await ann.open('home', { wait: false });

@@ -67,9 +67,10 @@ export function readConflict(text: string): ConflictRecord {
 }
 
 export function undoText(record: UndoRecord): string {
-  const { id, csn, name, version, args, isPartial, undone } = record;
+  const { id, csn, name, version, args, isPartial, undone, turns } = record;
   const suspected = record.suspected && conflictText(record.suspected);
-  return JSON.stringify({ id, csn, name, version, args: pack(args), isPartial, undone, suspected });
+  return JSON.stringify(
+    { id, csn, name, version, args: pack(args), isPartial, undone, suspected, turns });
 }
 
 /** `text` must be an undamaged result of `undoText`. */

@@ -32,6 +32,8 @@ export interface UndoRecord {
   readonly isPartial?: true | undefined;
   /** The conflict that the update becomes if its pending undo loses a value (stale-undos.ts). */
   readonly suspected?: ConflictRecord | undefined;
+  /** Set if that conflict is of an earlier update: how many undos and redos have followed it. */
+  readonly turns?: number | undefined;
 }
 
 /** A committed update that cannot be undone, or, without an `error`, that has nothing to undo. */
