@@ -73,7 +73,10 @@ describe("if a restore has lost a teammate's insert,", () => {
     await restore();
 
     expect(await comeBack(edits)).toMatchObject([APPLIED, TAKEN]);
-    expect(await Promise.all(ann.conflicts.map((conflict) => decided(conflict.retry())))).toEqual([APPLIED]);
+    const [conflict = expect.unreachable()] = ann.conflicts;
+    expect(() => conflict.retry()).toThrow(expect.objectContaining({ code: 'retry-needs-args' }));
+    expect(ann.conflicts).toHaveLength(1);
+    expect(await decided(conflict.retry({ id: 2, sum: 900 }))).toEqual(APPLIED);
   });
 
   test('an edit is rejected once the log no longer shows who has the key', async () => {
@@ -221,5 +224,44 @@ describe.each(['at once', 'one by one'])('if the rolled-back commits of a device
       outcomes: [APPLIED, APPLIED, TAKEN, TAKEN, TAKEN, APPLIED],
       invoices: ['1 Acme 10', '2 Apex 0', '3 Bolt 0', '4 First 0', '5 Second 0'],
     });
+  });
+});
+
+describe.each(['a single server', 'partitions'] as const)("on %s, the rolled-back edit of a teammate's lost invoice", (kind) => {
+  /** Ann has set the sums of both invoices, once from another space, and added a line. */
+  async function loseEdits() {
+    const { device, ann, home, ben, restore, comeBack } = await begin({ kind });
+    await comeBack([
+      ann.mutate.setSum({ id: 1, sum: 10 }), ann.mutate.setSum({ id: 2, sum: 20 }), ann.mutate.addLine({ id: 'paper', invoice: 2 }),
+      home.mutate.setSumThere({ space: 'team', id: 2, sum: 30 }),
+    ]);
+    device.goOffline();
+    await restore();
+    await expect.poll(() => ben.conflicts, PATIENT).toHaveLength(1);
+    const resendInsert = () => Promise.all(ben.conflicts.map((conflict) => decided(conflict.retry())));
+    async function resendEdits() {
+      device.goOnline();
+      const lost = () => [...ann.conflicts, ...home.conflicts];
+      await expect.poll(lost, PATIENT).toHaveLength(4);
+      return comeBack(lost().map((conflict) => conflict.retry()));
+    }
+    return { ben, resendInsert, resendEdits };
+  }
+
+  test('is applied once the teammate has sent that invoice again', async () => {
+    const { ben, resendInsert, resendEdits } = await loseEdits();
+    await resendInsert();
+
+    expect(await resendEdits()).toEqual([APPLIED, APPLIED, APPLIED, APPLIED]);
+    expect(await invoicesIn(ben)).toEqual(['1 Acme 10', '2 Apex 30']);
+  });
+
+  test('leaves a new invoice with its key alone', async () => {
+    const { ben, resendInsert, resendEdits } = await loseEdits();
+    await decided(ben.mutate.add({ to: 'Bolt' }));
+    await resendInsert();
+
+    expect(await resendEdits()).toMatchObject([APPLIED, TAKEN, TAKEN, TAKEN]);
+    expect(await invoicesIn(ben)).toEqual(['1 Acme 10', '2 Bolt 0', '3 Apex 0']);
   });
 });

@@ -162,6 +162,14 @@ export function refusalByMissed(
   return detail && { kind: 'rejected', code: ROW_NOT_INSERTED, detail };
 }
 
+/** True for such a rejection, unless it says that the key is free. */
+export function mayBeTaken(outcome: { kind: string; code?: string; detail?: unknown }): boolean {
+  const { code, detail } = outcome;
+  const isFree = typeof detail === 'object' && detail !== null && 'isTaken' in detail
+    && detail.isTaken === false;
+  return code === ROW_NOT_INSERTED && !isFree;
+}
+
 const keysReadBy = (transaction: Transaction): RowName[] =>
   [...transaction.reads().keys]
     .flatMap(([table, keys]) => [...keys].map((key) => ({ table, key })));

@@ -2,7 +2,8 @@
  * Keeps an edit off a row that has taken the key of one which a restore has lost. Nothing in the
  * edit says who had inserted its row, so the rule doesn't ask: an update from an earlier history
  * changes only rows that were there when the two histories parted, or that its device has made
- * before it. If the commits no longer tell, it is rejected. See docs/internals/inserted-rows.md.
+ * before it, or that a lost insert has made again. If the commits no longer tell, it is rejected.
+ * See docs/internals/inserted-rows.md.
  */
 import {
   hasHash, isRecoveringHistory, profileOf, rowHash, rowsReferredToBy, wasCommitted,
@@ -47,10 +48,8 @@ export function editedRowsOf(
   const { histories, dates, spaces, was } = update.context;
   const history = histories?.[space];
   const at = dates?.[space];
-  // `Review` compares a commit that returns, and the author of a retry has had a conflict.
-  if (history === undefined || at === undefined || wasCommitted(was) || update.needs?.retries) {
-    return undefined;
-  }
+  // `Review` compares a commit that returns.
+  if (history === undefined || at === undefined || wasCommitted(was)) return undefined;
   const pending = [...update.inserts ?? [], ...update.edits?.map(({ row }) => row) ?? []];
   const wasRead = ({ table, key }: Pick<Effect, 'table' | 'key'>): boolean =>
     reads?.keys.get(table)?.has(key) === true;
@@ -103,7 +102,8 @@ export class LostRows {
       const { birth, knownAfter } = rowWriters().birthOf(row);
       if (knownAfter > partedCsn && haveOthersWritten) return true;
       if (birth === undefined || birth.csn <= partedCsn) return false;
-      return !isOfDevice(profile, birth) || (birth.shownAt ?? Infinity) > seen.madeAt;
+      const mayBeSeen = birth.isRepeat || isOfDevice(profile, birth);
+      return !mayBeSeen || (birth.shownAt ?? Infinity) > seen.madeAt;
     })?.table;
   }
 

@@ -1,5 +1,5 @@
 /** Sorts the changes that did not turn out as their author asked by what is true of them. */
-import { ROW_NOT_INSERTED } from '../../../model/run/inserted-rows.js';
+import { mayBeTaken } from '../../../model/run/inserted-rows.js';
 import type { FinalOutcome } from '../../../replica/outcomes/conflict.js';
 
 /**
@@ -43,13 +43,10 @@ export function isRepeatable(conflict: Decided, finalCodes: readonly string[] = 
   const { outcome } = conflict;
   if (outcome.kind === 'rolled-back') return true;
   if (outcome.kind !== 'rejected' || kindOfConflict(conflict) !== 'rejected') return false;
-  if (outcome.code === ROW_NOT_INSERTED && !isKeyFree(outcome.detail)) return false;
+  // An edit may be repeated after its rejected insert, but not if it would change another row.
+  if (mayBeTaken(outcome)) return false;
   return !FINAL_CODES.includes(outcome.code) && !finalCodes.includes(outcome.code);
 }
-
-/** An edit may be repeated after its rejected insert, but not if it would change another row. */
-const isKeyFree = (detail: unknown): boolean =>
-  typeof detail === 'object' && detail !== null && 'isTaken' in detail && detail.isTaken === false;
 
 export interface SpaceStanding {
   readonly isLost: boolean;
