@@ -28,6 +28,9 @@ export function mayReturn(entry: CommitEntry): boolean {
   return outcome.kind !== 'rejected' && name[0] !== '.' && !isCoordination(name);
 }
 
+/** What the retry of a lost commit has in `Context.histories`. No real history has this ID. */
+export const LOST_HISTORY = 'lost';
+
 /** True for the place of a commit. False for new work, and for an update that was still pending. */
 export const wasCommitted = (
   was: FormerPlace | undefined,

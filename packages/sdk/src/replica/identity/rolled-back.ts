@@ -179,6 +179,8 @@ function recordOf(
     outcome: { kind: 'rolled-back', was: outcome }, effects: [],
     obstacles: [], refused: [], undoes: needs?.undoes, undone: needs?.undone,
     retries: needs?.retries, firstId,
+    ...(body.app && { app: body.app }),
+    ...(context.aheadMs && { aheadMs: context.aheadMs }),
     ...(lost.length > 0 && { lost: boundedLost(lost) }),
     ...(context.seen && { seen: context.seen }),
   };

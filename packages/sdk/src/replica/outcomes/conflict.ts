@@ -49,6 +49,10 @@ export interface ConflictRecord {
   readonly args: Value;
   readonly askedAt: number;
   readonly attempt: readonly Effect[];
+  /** See `Update.app`. Older versions did not store it. */
+  readonly app?: number | undefined;
+  /** For a lost commit, see `Context.aheadMs`. Its retry needs that to get the same `tx.now`. */
+  readonly aheadMs?: number | undefined;
   /** What the server decided, and which rows the update has changed in the end. */
   readonly outcome: FinalOutcome;
   readonly effects: readonly Effect[];
@@ -163,6 +167,7 @@ export function conflictRecord(
     id, csn, at, name, version, args, askedAt, attempt, outcome, effects, obstacles, refused,
     undoes: needs?.undoes, undone: needs?.undone,
     retries: needs?.retries ?? (formerly && { ...formerly, at: askedAt }),
+    ...(update.app && { app: update.app }),
     ...(lost && { lost, seen }),
     // With the first id, the server recognizes the update if a tab of an older version retries it.
     ...(changed && { changed, firstId: entry.firstId }),

@@ -14,6 +14,7 @@ import {
   droppedHistory, isDroppedHistory, isForeign, OxbowError, realHistory, updateKey,
 } from '../../protocol/index.js';
 import { explain } from '../../protocol/data/explain.js';
+import { LOST_HISTORY } from '../../protocol/wire/returning.js';
 import { calledAt } from '../../protocol/index.js';
 import type {
   BaseSnapshot, CommitEntry, Delays, Effect, Holder, LastCommits, LedgerLine, Mark, Outcome,
@@ -44,7 +45,7 @@ import { OwnStages } from './stages.js';
 import { SpaceState, type StateConfig } from './state.js';
 import { checkUndo, takeBack, undoneAgain } from './taking-back.js';
 import type { SpaceInsides } from './space-insides.js';
-import { firstRun, mustHaveRoom, noteFailedRow, type Call } from './writing.js';
+import { firstRun, mustHaveRoom, mustUnderstand, noteFailedRow, type Call } from './writing.js';
 
 /** Set if this call of a mutation undoes or repeats an update. */
 interface Again extends Omit<Call, 'name' | 'args' | 'now'> {
@@ -315,7 +316,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
    * undefined. If a server was restored and has lost the update, it is repeated with its first id
    * and time: ids that the mutation generates derive from them, and later updates name those ids.
    * An update that has taken effect in a changed way is not repeated with the same arguments,
-   * and an outdated undo is made anew. Errors: `conflict-unknown`, those of `mutate` and `undo`.
+   * and an outdated undo is made anew. Errors: those of `Conflict.retry`.
    */
   retry(id: UpdateId, args: Value, now: number): Receipt {
     const record = this.#state.conflicts.get(id);
@@ -335,13 +336,14 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     }
     const { name, undoes, askedAt, outcome } = record;
     if (undoes && isSame && isOutdatedUndo(outcome)) return this.undo(undoes, now);
+    mustUnderstand(this.#state, { ...record, args: again });
     const formerly = isSame ? record.firstId : undefined;
     const at = formerly === undefined ? now : askedAt;
     // The server recognizes a second retry by `formerly`, `undoes` or `retries`.
     const retries = { ...requestOf(record), ...(!isSame && { argsHash: hashOfRow({ again }) }) };
     const receipt = this.mutate(name, again, at, {
-      formerly, lostAt: record.at, lostIn: record.changed ? undefined : 'lost',
-      lostRows: formerly && record.lostRows,
+      formerly, lostAt: record.at, lostIn: record.changed ? undefined : LOST_HISTORY,
+      lostRows: formerly && record.lostRows, aheadMs: record.aheadMs,
       follows: contextOfRetry(record, this.#state.context),
       undoes: undoes && undoneAgain(this.#state, this.#present(undoes), record.undone),
       retries: undoes ? undefined : retries,

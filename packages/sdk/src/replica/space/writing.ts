@@ -7,6 +7,7 @@ import { copyValue } from '../../model/index.js';
 import type { AppDefinition, Execution, Inverse, ParsedArgs, Reader } from '../../model/index.js';
 import { SeenRows } from '../../model/rows/seen-rows.js';
 import { mustBeDeterministic } from '../../model/run/first-run.js';
+import { canRunFaithfully } from '../../model/run/newer-update.js';
 import { withoutStripped } from '../../model/run/stripped-args.js';
 import { copiedUnits } from '../../model/values/copy.js';
 import { encodeUpdate, OxbowError, wholeMs } from '../../protocol/index.js';
@@ -40,6 +41,8 @@ export interface Call {
   readonly lostAt?: number | undefined;
   /** Stands for the history of that commit. The server only needs to see that it is not its own. */
   readonly lostIn?: string | undefined;
+  /** The `Context.aheadMs` of that commit. */
+  readonly aheadMs?: number | undefined;
   /** What a retry adds to its context. See `contextOfRetry`. */
   readonly follows?: Partial<Update['context']>;
   readonly retries?: Needs['retries'];
@@ -85,9 +88,9 @@ export function firstRun<A extends AppDefinition>(
 
 /** Creates the next update. Errors: those of `SpaceReplica.mutate`. */
 export function checkedEntry<A extends AppDefinition>(
-  state: SpaceState<A>,
-  { name, args, now, formerly, lostAt = 0, lostIn = '', follows, retries }: Call,
+  state: SpaceState<A>, call: Call,
 ): LogEntry {
+  const { name, args, now, formerly, lostAt = 0, lostIn = '', follows, retries } = call;
   const { runner } = state;
   runner.mustBeIdle('mutate');
   if (state.migrations.isOutdated && formerly === undefined && !isBuiltIn(name)) {
@@ -102,7 +105,7 @@ export function checkedEntry<A extends AppDefinition>(
     context: state.context, name, version, args: copy, at: wholeMs(now),
   };
   if (formerly !== undefined) {
-    const context = { ...update.context, isUnsure: true };
+    const context = { ...update.context, isUnsure: true, aheadMs: call.aheadMs };
     const lost = { space: state.space, at: lostAt, history: lostIn };
     update = dated({ ...update, formerly, context }, lost);
   } else if (state.identity !== undefined) {
@@ -128,6 +131,15 @@ export function mustAccept<A extends AppDefinition>(
   mustParse(runner, call);
   if (copiedUnits() <= SURELY_FITS) return;
   mustFit({ ...call, id: { replica, seq: 1 }, lamport: 1, context, at: 0 }, NUMBERS_CHARS);
+}
+
+/** Throws if the retry of a newer release's call would leave out a part of these arguments. */
+export function mustUnderstand<A extends AppDefinition>(
+  { runner: { app } }: SpaceState<A>, call: Pick<Update, 'name' | 'args' | 'app'>,
+): void {
+  const version = app.definitions.get(call.name)?.version ?? 1;
+  if ((call.app ?? 1) <= app.version || canRunFaithfully(app, { ...call, version })) return;
+  throw misuse('app-outdated', 'A newer version of the app has made this change. Retry it there.');
 }
 
 /** Room for the counters and times that an update gets when it is made. */

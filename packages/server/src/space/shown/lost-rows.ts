@@ -4,17 +4,19 @@
  * changes only rows that were there when the two histories parted, or that its device has made
  * before it, or that a lost insert has made again. If the commits no longer tell, it is rejected.
  * See docs/internals/inserted-rows.md.
+ *
+ * The same commits tell whether the retry of a lost update changes work that was done after it.
  */
 import {
-  hasHash, isRecoveringHistory, profileOf, rowHash, rowsReferredToBy, wasCommitted,
-  type AppDefinition, type CommitEntry, type Effect, type Reader, type ReadSet, type SpaceId,
-  type Update,
+  hasHash, isRecoveringHistory, LOST_HISTORY, profileOf, rowHash, rowsReferredToBy, wasCommitted,
+  type AppDefinition, type CommitEntry, type Effect, type Reader, type ReadSet, type ReplicaId,
+  type SpaceId, type Update,
 } from '@oxbow/sdk/internal';
 import type { EditedRows } from '../../transactions/message.js';
 import { importMarkOf, isImportOfGroup } from '../store/import-mark.js';
 import { begunMs, followsRestore, hasUndone } from '../ledger/history-ids.js';
 import type { LastWriters } from '../ledger/last-writers.js';
-import { isOfApp, isOfDevice, type Commits } from '../ledger/writes.js';
+import { isOfApp, isOfDevice, type Commits, type Write } from '../ledger/writes.js';
 import type { RowWriters } from './row-writers.js';
 
 /** Each device that returns asks about one date, with all of its updates. */
@@ -37,9 +39,18 @@ export interface Edits {
 
 type Dated = Pick<CommitEntry, 'csn' | 'at'>;
 
+interface SinceParting {
+  /** The last commit whose rows the author had too. */
+  readonly partedCsn: number;
+  /** The author's device, and whether any other one has written after that commit. */
+  readonly profile: ReplicaId;
+  readonly haveOthersWritten: boolean;
+}
+
 /**
  * The rows that a run changes or refers to in one space, and which its author may have seen as
- * committed ones. Undefined if there are none, or if the update names no history for that space.
+ * committed ones. Undefined if the update names no history for that space, or if it has no such
+ * rows and doesn't retry a lost commit.
  */
 export function editedRowsOf(
   update: Update, space: SpaceId, run: Edits, app: AppDefinition,
@@ -59,7 +70,7 @@ export function editedRowsOf(
   const referredTo = rowsReferredToBy(effects, app).filter(wasRead);
   const rows = [...edited, ...referredTo].filter(({ table, key }) =>
     pending.length === 0 || !hasHash(pending, rowHash(space, table, key)));
-  if (rows.length === 0) return undefined;
+  if (rows.length === 0 && history !== LOST_HISTORY) return undefined;
   return {
     history, at, csn: spaces?.[space] ?? 0, replica: update.id.replica, madeAt: update.at,
     rows: rows.map(({ table, key }) => ({ table, key })),
@@ -82,7 +93,7 @@ export class LostRows {
 
   /** The table of a row whose key may belong to another row than the one that the author saw. */
   takenIn(seen: EditedRows | undefined): string | undefined {
-    const { history, rows, lastWriters, rowWriters } = this.#parts;
+    const { history, rows, rowWriters } = this.#parts;
     if (seen === undefined || seen.history === history) return undefined;
     // In a recovery the lost inserts return, and `Review` reports a change of newer work.
     if (isRecoveringHistory(history) && !hasUndone(history, seen.history)) return undefined;
@@ -92,11 +103,7 @@ export class LostRows {
     const shared = this.#lastSharedWith(seen);
     const isNothingLost = shared.at === seen.at && shared.csn >= seen.csn;
     if (isNothingLost) return undefined;
-    // Imported rows stand for those of the earlier history, as the rows of a backup do.
-    const partedCsn = Math.max(shared.csn, imported?.endCsn ?? 0);
-    const profile = profileOf(seen.replica);
-    const haveOthersWritten =
-      lastWriters.list.some((write) => write.csn > partedCsn && !isOfDevice(profile, write));
+    const { partedCsn, profile, haveOthersWritten } = this.#sinceParting(seen);
     return seen.rows.find((row) => {
       if (rows.row(row.table, row.key) === undefined) return false;
       const { birth, knownAfter } = rowWriters().birthOf(row);
@@ -105,6 +112,27 @@ export class LostRows {
       const mayBeSeen = birth.isRepeat || isOfDevice(profile, birth);
       return !mayBeSeen || (birth.shownAt ?? Infinity) > seen.madeAt;
     })?.table;
+  }
+
+  /** True if these effects of a lost commit's retry may replace what a later update has written. */
+  replacesNewerWork(seen: EditedRows | undefined, effects: readonly Effect[]): boolean {
+    if (seen?.history !== LOST_HISTORY) return false;
+    const { partedCsn, profile, haveOthersWritten } = this.#sinceParting(seen);
+    // A device retries its lost commits in order, so its earlier parts are taken for retries.
+    const isNewer = (write: Write): boolean => (write.isPart
+      ? !isOfDevice(profile, write) : (write.firstMadeAt ?? Infinity) > seen.madeAt);
+    return effects.filter(isOfApp).some((row) =>
+      this.#parts.rowWriters().after(partedCsn, row)?.some(isNewer) ?? haveOthersWritten);
+  }
+
+  #sinceParting(seen: EditedRows): SinceParting {
+    const { rows, lastWriters } = this.#parts;
+    // Imported rows stand for those of the earlier history, as the rows of a backup do.
+    const partedCsn = Math.max(this.#lastSharedWith(seen).csn, importMarkOf(rows)?.endCsn ?? 0);
+    const profile = profileOf(seen.replica);
+    const haveOthersWritten =
+      lastWriters.list.some((write) => write.csn > partedCsn && !isOfDevice(profile, write));
+    return { partedCsn, profile, haveOthersWritten };
   }
 
   /** The last commit that the author's history had too. Its `csn` is 0 if none is kept. */

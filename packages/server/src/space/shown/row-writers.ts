@@ -92,7 +92,8 @@ export class RowWriters {
       if (replica === undefined) continue;
       const { csn, id, of, body, effects } = entry;
       const name = of ? undefined : body && nameOfUpdate(body.formerly ?? id, body.at);
-      const write = { replica, csn, name };
+      const firstMadeAt = body?.formerly && body.at;
+      const write = { replica, csn, name, firstMadeAt, isPart: of !== undefined };
       // Only the commit in an update's home says whether its inserts have got other keys.
       const shownAt = of || effects.some(isAboutInserts) ? undefined : body?.at;
       const birth = { replica, csn, shownAt, isRepeat: repeatsLostCommit(entry) };

@@ -1,0 +1,116 @@
+/** After a restore without a recovery, a user retries the lost commits without a silent loss. */
+import { defineApp, mutation, table, type Receipt, type Space } from '@oxbow/sdk';
+import { file } from '@oxbow/sdk/node';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import * as z from 'zod';
+import { PATIENT, Stage, type StageOptions } from '../../shared/stage/stage.js';
+
+const tables = { tool: table<{ id: string; shelf: string; movedAt: number; serial?: string }>()({ key: 'id' }) };
+const define = mutation<typeof tables>();
+
+/** Release 2 adds the serial number. */
+const appOf = (version: 1 | 2) => defineApp({
+  name: 'tools',
+  version,
+  tables,
+  mutations: {
+    add: define({
+      args: z.object({ id: z.string(), ...(version === 2 && { serial: z.string().optional() }) }) as z.ZodType<{ id: string; serial?: string }>,
+      apply: (tx, tool) => tx.tool.insert({ ...tool, shelf: '', movedAt: tx.now }),
+    }),
+    shelve: define({
+      args: z.object({ space: z.string(), id: z.string(), shelf: z.string() }),
+      spaces: ({ space }) => [space],
+      apply: (tx, { space, id, shelf }) => tx.in(space).tool.update(id, { shelf, movedAt: tx.now }),
+    }),
+  },
+});
+const app = appOf(1);
+
+type Team = Space<typeof app>;
+const committed = (receipt: Receipt) => receipt.until('committed');
+const shelve = (from: Team, id: string, shelf: string) => from.mutate.shelve({ space: 'team', id, shelf });
+const toolsIn = (team: Team) => team.read((tx) => tx.tool.all());
+
+/** The backup has a drill and a saw. */
+async function begin(options: StageOptions = {}) {
+  const stage = await Stage.start(app, options);
+  const device = await stage.device('ann');
+  const team = await device.open('team');
+  await committed(team.mutate.add({ id: 'drill' }));
+  await committed(team.mutate.add({ id: 'saw' }));
+  const backup = await stage.backUp();
+  return { stage, device, team, restore: () => stage.restore(backup) };
+}
+
+async function sendAgain(space: Team, count: number): Promise<void> {
+  await expect.poll(() => space.conflicts, PATIENT).toHaveLength(count);
+  for (const conflict of space.conflicts) await conflict.retry().until('decided');
+}
+
+describe.each([
+  ['a single server', 'team'], ['a single server', 'home'], ['partitions', 'home'], ['partitions', 'home-2'],
+] as const)('on %s, the retry of a lost commit from the space %s', (kind, homeId) => {
+  test("is listed only if it changes a row of a teammate's newer work", async () => {
+    const { stage, device, restore } = await begin({ kind });
+    const home = await device.open(homeId);
+    await committed(shelve(home, 'saw', 'first'));
+    await committed(shelve(home, 'saw', 'second'));
+    await committed(shelve(home, 'drill', 'old'));
+    await restore();
+    await committed(shelve(await (await stage.device('ben')).open('team'), 'drill', 'new'));
+    await sendAgain(home, 3);
+
+    expect(home.conflicts).toMatchObject([{ args: { id: 'drill' }, changed: 'order' }]);
+  });
+});
+
+test('the retry of a lost commit is listed if it replaces a newer edit of the same device', async () => {
+  const { device, team, restore } = await begin();
+  await committed(shelve(team, 'drill', 'old'));
+  device.goOffline();
+  const newer = shelve(team, 'drill', 'new');
+  await restore();
+  device.goOnline();
+  await committed(newer);
+  await sendAgain(team, 1);
+
+  expect(team.conflicts).toMatchObject([{ args: { shelf: 'old' }, changed: 'order' }]);
+});
+
+test('the retry of a lost commit has the same `tx.now`, even if another space has used that millisecond', async () => {
+  const { device, team, restore } = await begin();
+  const home = await device.open('home');
+  await committed(home.mutate.add({ id: 'file' }));
+  await committed(home.mutate.add({ id: 'rasp' }));
+  const now = vi.spyOn(Date, 'now').mockReturnValue(Date.now());
+  onTestFinished(() => now.mockRestore());
+  home.mutate.add({ id: 'awl' });
+  const receipt = team.mutate.add({ id: 'plane' });
+  now.mockRestore();
+  await committed(receipt);
+  const tools = await toolsIn(team);
+  await restore();
+  await sendAgain(team, 1);
+
+  expect(await toolsIn(team)).toEqual(tools);
+});
+
+test("an older release doesn't retry a newer one's change without a part of its arguments", async () => {
+  const { stage, restore } = await begin();
+  await stage.restart({ app: appOf(2) });
+  const open = (version: 1 | 2) => stage.device('ben', { app: appOf(version), storage: file(stage.path('ben')) });
+  const newer = await open(2);
+  const bens = await newer.open('team');
+  await committed(bens.mutate.add({ id: 'awl' }));
+  await committed(bens.mutate.add({ id: 'plane', serial: 'P-1' }));
+  await newer.close();
+  await restore();
+  const team = await (await open(1)).open('team');
+  await expect.poll(() => team.conflicts, PATIENT).toHaveLength(2);
+  const [plain, withSerial] = team.conflicts;
+
+  await committed(plain?.retry() ?? expect.unreachable());
+  expect(() => withSerial?.retry()).toThrow(expect.objectContaining({ code: 'app-outdated' }));
+  expect(team.conflicts).toMatchObject([{ args: { serial: 'P-1' } }]);
+});
