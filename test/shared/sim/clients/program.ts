@@ -476,8 +476,7 @@ export class SimProgram implements Viewer, Customer {
     // A restored server has lost this update. It may come back from a file, so if there are files
     // in this run, the user does not repeat it. Otherwise it would be done twice.
     const mayRetry = outcome.kind === 'rolled-back' && swarm.programs.files.everyMs === 0;
-    // A retry of a stamp means whichever ticket has the key now.
-    if (!mayRetry || random.chance(0.5) || mutation === TRANSACT || mutation.startsWith('stamp')) return replica.dismiss(id);
+    if (!mayRetry || random.chance(0.5) || mutation === TRANSACT) return replica.dismiss(id);
     this.#wrote(space.open, replica.retry(id, undefined, this.process.clock.now()));
   }
 
