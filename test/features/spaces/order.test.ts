@@ -205,7 +205,8 @@ describe('an update whose predecessor is missing', () => {
 describe('updates whose records name each other in circles', () => {
   /**
    * Imports an update into `home`. It follows updates that are named as `space/replica/seq`, or as
-   * `space/replica/seq/used` if another device has made them.
+   * `space/replica/seq/used` if another device has made them. A name that ends with `/retry` is that
+   * of the retry of a lost commit.
    */
   function importer(...spaces: string[]) {
     const { server, ann, allow } = scene(...spaces);
@@ -221,7 +222,8 @@ describe('updates whose records name each other in circles', () => {
     const bring = (name: string, ...follows: string[]): void => {
       const { space, replica, seq } = named(name);
       const order = { follows: follows.map(named) };
-      ann.open(space).receiveUpdates([{ ...model, id: { replica, seq }, lamport: ++lamport, rescued: true, order }]);
+      const context = name.endsWith('/retry') ? { ...model.context, histories: { [space]: 'lost' } } : model.context;
+      ann.open(space).receiveUpdates([{ ...model, id: { replica, seq }, lamport: ++lamport, rescued: true, order, context }]);
     };
     const pending = () => spaces.map((space) => ann.open(space).tentative.length);
     return { server, ann, allow, bring, pending };
@@ -238,6 +240,20 @@ describe('updates whose records name each other in circles', () => {
     expect(pending()).toEqual([30, 30]);
     pass(server, [ann], 6);
     expect(pending()).toEqual([0, 0]);
+  });
+
+  it.each([['a', 'b'], ['b', 'a']])('keep the order of their calls if one in %s follows a later retry in %s', (first, second) => {
+    const { server, ann, bring } = importer('a', 'b');
+    bring(`${first}/phone/1`, `${second}/phone/2`);
+    bring(`${second}/phone/1`, `${first}/phone/1`);
+    bring(`${second}/phone/2/retry`);
+    const frames = vi.spyOn(server.machine, 'frame');
+    ann.online();
+    pass(server, [ann], 14);
+    const sent = frames.mock.calls.map(([, frame]) => decodeMessage(frame))
+      .filter((one) => one.kind === 'updates')
+      .flatMap(({ space, updates }) => updates.map(({ id }) => `${space}/${id.seq}`));
+    expect([...new Set(sent)]).toEqual([`${first}/1`, `${second}/1`, `${second}/2`]);
   });
 
   it('go on although the server refuses one of the spaces for another reason than a right', () => {
