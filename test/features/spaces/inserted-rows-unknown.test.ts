@@ -76,7 +76,8 @@ describe("if a restore has lost a teammate's insert,", () => {
     const [conflict = expect.unreachable()] = ann.conflicts;
     expect(() => conflict.retry()).toThrow(expect.objectContaining({ code: 'retry-needs-args' }));
     expect(ann.conflicts).toHaveLength(1);
-    expect(await decided(conflict.retry({ id: 2, sum: 900 }))).toEqual(APPLIED);
+    if (conflict.name !== 'setSum') expect.unreachable();
+    expect(await decided(conflict.retry(conflict.args))).toEqual(APPLIED);
   });
 
   test('an edit is rejected once the log no longer shows who has the key', async () => {

@@ -205,8 +205,8 @@ describe('an update whose predecessor is missing', () => {
 describe('updates whose records name each other in circles', () => {
   /**
    * Imports an update into `home`. It follows updates that are named as `space/replica/seq`, or as
-   * `space/replica/seq/used` if another device has made them. A name that ends with `/retry` is that
-   * of the retry of a lost commit.
+   * `space/replica/seq/used` if another device has made them. A name that ends with `/retry` is
+   * that of the retry of a lost commit.
    */
   function importer(...spaces: string[]) {
     const { server, ann, allow } = scene(...spaces);
