@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { freezeValue } from '../model/index.js';
 import { newCopier } from './own-copy.js';
 
@@ -31,4 +31,13 @@ test('cycles, getters and instances of classes stay as they are', () => {
   expect(copy.children.pop()).toBe(copy);
   expect(copy.pattern).toBe(tree.pattern);
   expect([copy.size, tree.size]).toEqual([0, 1]);
+});
+
+test('a list is copied without a descriptor for each item, and keeps its holes and named fields', () => {
+  const list = Object.assign(Array<number>(1_000).fill(1, 10, 990), { total: 980 });
+  const descriptors = vi.spyOn(Object, 'getOwnPropertyDescriptor');
+  onTestFinished(() => descriptors.mockRestore());
+  const copy = newCopier()(list);
+  expect(descriptors.mock.calls.map(([, key]) => key)).toEqual(['length', 'total']);
+  expect(copy).toStrictEqual(list);
 });

@@ -52,7 +52,15 @@ function fill(copy: object, source: object, copyOf: (value: unknown) => unknown)
   } else if (source instanceof Set && copy instanceof Set) {
     for (const item of source) copy.add(copyOf(item));
   } else if (!(source instanceof Date)) {
-    for (const key of Reflect.ownKeys(source)) {
+    // Descriptors are slow, and a list may have thousands of items. Their keys come first.
+    let items = 0;
+    if (Array.isArray(source) && Array.isArray(copy)) {
+      source.forEach((item, at) => {
+        copy[at] = copyOf(item);
+        items += 1;
+      });
+    }
+    for (const key of Reflect.ownKeys(source).slice(items)) {
       const field = Object.getOwnPropertyDescriptor(source, key) ?? {};
       if ('value' in field) Object.assign(field, { value: copyOf(field.value), writable: true });
       // Only an array's length is there already, and it is never configurable.
