@@ -24,8 +24,14 @@ export class MemoryStore extends QueuedStore {
   protected override pairs(
     collection: Collection, range: KeyRange, settle: Done<readonly Pair[]>,
   ): void {
+    const records = this.#records[collection];
+    // Files are read one record at a time, and a search for each would take quadratic time.
+    if (range.to === `${range.from}\0`) {
+      const value = records.get(range.from);
+      return settle(succeeded(value === undefined ? [] : [[range.from, value]]));
+    }
     const pairs: Pair[] = [];
-    this.#records[collection].forEach((value, key) => {
+    records.forEach((value, key) => {
       if (key >= range.from && key < range.to) pairs.push([key, value]);
     });
     settle(succeeded(pairs.sort(([a], [b]) => (a < b ? -1 : 1))));

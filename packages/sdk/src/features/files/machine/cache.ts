@@ -75,7 +75,7 @@ type Verdict =
 export class Cache {
   readonly #parts: CacheParts;
   readonly #named: NamedFiles;
-  /** `health` asks about every copy, and an app may read it several times in each turn. */
+  /** `isUndone` asks about every copy, in each turn in which a space waits to be closed. */
   readonly #stored = new WeakMap<SpaceReplica, Stored>();
 
   constructor(parts: CacheParts) {
@@ -99,6 +99,15 @@ export class Cache {
     if (copy.isUnsent === true) return !this.#hasArrived(open, copy);
     return this.#canSupply(open, copy)
       && (copy.isUnnamed !== true || this.#isAnnounced(open.replica, copy));
+  }
+
+  /**
+   * True if the copy's note agrees with the file's row, as it usually does after `judge`. Then
+   * `isUnsent` stays the same until one of the two changes, or the space is opened or closed.
+   */
+  isSettled({ space, id, isUnsent = false }: NamedCopy): boolean {
+    const replica = this.#parts.machine.space(space);
+    return replica === undefined || isUnsent !== this.#isStored(replica, id);
   }
 
   /** True if a file of the space is unsent, or if the next search may show that. */

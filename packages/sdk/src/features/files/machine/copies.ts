@@ -47,6 +47,12 @@ export class Copies {
     return this.all.get(this.#best.get(fileName(space, id)) ?? '');
   }
 
+  /** The bytes of all copies of a file. */
+  bytesOf(space: SpaceId, id: FileId): number {
+    const places = [...this.#places.get(fileName(space, id)) ?? []];
+    return places.reduce((sum, place) => sum + (this.all.get(place)?.bytes ?? 0), 0);
+  }
+
   /** The `fileName` of each source of a move. It is cached, so a download survives a cut. */
   moving(): ReadonlySet<string> {
     return new Set([...this.moves.values()].map(({ move }) => fileName(move.from, move.id)));

@@ -15,7 +15,7 @@ import type { FilesExtension } from '../../../replica/extensions.js';
 import type { ReplicaMachine } from '../../../replica/machine.js';
 import type { OpenSpace } from '../../../replica/space/open-space.js';
 import { Cache, DAY_MS } from './cache.js';
-import { Copies, damaged, fileName, hasId, isWhole, type NamedCopy } from './copies.js';
+import { Copies, damaged, fileName, isWhole, type NamedCopy } from './copies.js';
 import { Downloads, type FileSource } from './downloads.js';
 import {
   FileServer, HOPELESS, stateOnServer, unavailable, type FileAddress,
@@ -27,6 +27,7 @@ import type {
 } from './outputs.js';
 import type { NewPeerFiles, PeerFiles } from './peer-files.js';
 import { attempt, call, OK, run, Slots, type Done, type Task } from './task.js';
+import { Totals } from './totals.js';
 import { Uploads } from './uploads.js';
 
 /** Where a file is, and how far its upload or download has got. */
@@ -79,6 +80,7 @@ export class FileMachine implements FilesExtension {
   readonly #copies: Copies;
   readonly #server: FileServer;
   readonly #cache: Cache;
+  readonly #totals: Totals;
   readonly #uploads: Uploads;
   readonly #downloads: Downloads;
   readonly #moves: Moves;
@@ -129,7 +131,7 @@ export class FileMachine implements FilesExtension {
     const copies = this.#copies = new Copies(out, (message) => this.#tell(message));
     const server = this.#server = new FileServer(machine, out, chunkBytes);
     const sources: FileSource[] = [server];
-    const wake = (delayMs: number): void => this.#wake(delayMs);
+    const wake = (delayMs?: number): void => this.#wake(delayMs);
     const named = new NamedFiles({ machine, now: out.now, wake });
     this.#moves = new Moves({
       machine, out, copies, named, wake, newCopy: (space) => this.#newCopy(space),
@@ -139,6 +141,10 @@ export class FileMachine implements FilesExtension {
     this.#cache = new Cache({
       machine, out, copies, named, kept: (space) => this.#kept(space),
       isConfirmed: (place) => this.#uploads.isConfirmed(place),
+    });
+    this.#totals = new Totals({
+      machine, copies, cache: this.#cache,
+      sentBytes: (place) => this.#progress.get(place)?.sentBytes ?? 0,
     });
     this.#uploads = new Uploads({
       out, copies, server, chunkBytes, wake, maySend: (copy) => this.#cache.maySend(copy),
@@ -280,23 +286,16 @@ export class FileMachine implements FilesExtension {
   health(space?: SpaceId): FilesHealth | undefined {
     if (this.#afterLoad !== undefined) return undefined;
     const adding = this.#adding.filter((of) => of === (space ?? of)).length;
-    let [unsynced, unsyncedBytes, hereBytes] = [adding, 0, 0];
-    for (const copy of this.#copies.all.values()) {
-      const { place, space: of, bytes } = copy;
-      if (of !== (space ?? of)) continue;
-      hereBytes += bytes;
-      if (!hasId(copy) || !this.#cache.isUnsent(copy)) continue;
-      if (this.#copies.of(of, copy.id)?.place !== place) continue;
-      unsynced += 1;
-      unsyncedBytes += bytes - (this.#progress.get(place)?.sentBytes ?? 0);
-    }
+    const totals = this.#totals.of(space);
+    let { unsynced, unsyncedBytes } = totals;
+    unsynced += adding;
     for (const { space: to, move } of this.#copies.moves.values()) {
       if (to !== (space ?? to) || move.isReported === true) continue;
       unsynced += 1;
       unsyncedBytes += sizeOfFile(move.id);
     }
     const unsaved = this.#out.isVolatile() ? unsynced : adding;
-    return { unsynced, unsaved, unsyncedBytes, hereBytes };
+    return { unsynced, unsaved, unsyncedBytes, hereBytes: totals.hereBytes };
   }
 
   // ---- called by the host
@@ -304,6 +303,9 @@ export class FileMachine implements FilesExtension {
   hear(message: FileMessage): void {
     this.#whenLoaded(() => {
       if (this.#isStopped) return;
+      const copy = 'copy' in message ? message.copy
+        : 'place' in message ? this.#copies.all.get(message.place) : undefined;
+      if (copy !== undefined) this.#totals.onChanged(copy);
       this.#copies.hear(message);
       this.#peers?.hear(message);
       this.#machine.onHealth();
@@ -349,6 +351,7 @@ export class FileMachine implements FilesExtension {
     this.#unsentIn.clear();
     this.#needed.clear();
     this.#copies.reset([]);
+    this.#totals.reset();
     this.#load(RETRY_MS);
   }
 
@@ -420,6 +423,7 @@ export class FileMachine implements FilesExtension {
 
   onClosed(space: SpaceId): void {
     this.#server.forget(space);
+    this.#totals.onClosed(space);
     // Only the leader tab knows that no other tab has the space open.
     if (this.#isLeaderTab) this.#keeps.delete(space);
     this.#wishes.keeps.delete(space);
@@ -564,6 +568,7 @@ export class FileMachine implements FilesExtension {
       this.#isLoadFailed = !notes.ok;
       if (notes.ok) this.#copies.reset(notes.value);
       else this.#out.report(notes.error);
+      this.#totals.reset();
       for (const task of waiting) task();
       this.#machine.onHealth();
       this.#wake(0);

@@ -26,8 +26,8 @@ export interface UploadParts {
   /** See `Cache.maySend`. */
   maySend(copy: NamedCopy): boolean;
   progress(place: string, progress: Partial<Progress>): void;
-  /** `plan` should be called after this time. */
-  wake(delayMs: number): void;
+  /** `plan` should be called after this time, or else soon. */
+  wake(delayMs?: number): void;
 }
 
 export class Uploads {
@@ -37,6 +37,8 @@ export class Uploads {
   readonly #pauses = new Map<string, { readonly vain: number; readonly untilMs: number }>();
   readonly #confirmed = new Set<string>();
   #wanted = new Set<string>();
+  /** The files that the last plan has not begun, with the smallest one last. */
+  #waiting: NamedCopy[] = [];
   #reported: string | undefined;
   /** The attempts in a row that a lost link has ended before anything had arrived. */
   #vainCuts = 0;
@@ -52,7 +54,6 @@ export class Uploads {
 
   /** `unsent`: all files that can be sent now. Other uploads end, and so do their pauses. */
   plan(unsent: NamedCopy[]): void {
-    const { out, wake } = this.#parts;
     this.#wanted = new Set(unsent.map(({ place }) => place));
     for (const place of this.#pauses.keys()) {
       if (!this.#wanted.has(place)) this.#pauses.delete(place);
@@ -60,8 +61,16 @@ export class Uploads {
     for (const place of this.#confirmed) {
       if (!this.#wanted.has(place)) this.#confirmed.delete(place);
     }
-    for (const copy of unsent.sort((a, b) => a.bytes - b.bytes)) {
-      if (this.#running.size >= FILES_AT_ONCE) return;
+    this.#waiting = unsent.sort((a, b) => a.bytes - b.bytes).reverse();
+    this.#beginWaiting();
+  }
+
+  #beginWaiting(): void {
+    const { out, copies, wake } = this.#parts;
+    while (this.#running.size < FILES_AT_ONCE) {
+      const copy = this.#waiting.pop();
+      if (copy === undefined) return;
+      if (copies.all.get(copy.place)?.isUnsent !== true) continue;
       const pauseMs = (this.#pauses.get(copy.place)?.untilMs ?? 0) - out.now();
       if (pauseMs > 0) wake(pauseMs);
       else if (!this.#running.has(copy.place)) this.#begin(copy);
@@ -91,7 +100,10 @@ export class Uploads {
         // A single failure is normal on a mobile link.
         if (vain >= 2 || isHopeless) this.#report(result.error);
       }
-      wake(0);
+      if (!result.ok || this.#waiting.length === 0) return wake(0);
+      // A plan looks at all files, so it must not be needed for each of them.
+      this.#beginWaiting();
+      wake();
     });
   }
 
