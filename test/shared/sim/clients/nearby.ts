@@ -106,7 +106,10 @@ export class Nearby {
       for (const { link } of this.#someEnds()) link.cut();
     });
     turmoil.every(stallEveryMs, () => {
-      for (const end of this.#someEnds()) end.lastAt = this.#setting.world.now + this.#random.exponential(8_000);
+      for (const end of this.#someEnds()) {
+        end.lastAt = this.#setting.world.now + this.#random.exponential(8_000);
+        end.link.stalledUntil = Math.max(end.link.stalledUntil, end.lastAt);
+      }
     });
     this.#splits.begin(turmoil, this.#mesh.splitEveryMs ?? 0, programs);
     turmoil.every(aloneEveryMs, () => {
@@ -370,6 +373,10 @@ export class Nearby {
     const other = others.find(({ version }) => version === one?.version);
     const [a, b] = [one, other].map((program) => program && this.#neighbours.get(program.name));
     if (one === undefined || other === undefined || a === undefined || b === undefined) return undefined;
+    // The two may keep using an older link, whose stall must not outlast the other faults.
+    for (const { link } of [...a.links.values()]) {
+      if (link.stalledUntil > this.#setting.world.now) link.cut();
+    }
     this.#connect(a, b);
     return { peers: [one, other], spaces: spacesOf(one).filter((space) => spacesOf(other).includes(space)) };
   }
@@ -457,6 +464,7 @@ export class Nearby {
 }
 
 class Link implements SilentLink {
+  stalledUntil = 0;
   readonly ends: readonly End[];
   readonly #setting: Setting;
   readonly #random: Random;
