@@ -53,6 +53,11 @@ const app = defineApp({
         return order && { name: 'save', args: order };
       },
     }),
+    renumber: mutation({
+      args: unchecked<number>(),
+      apply: (tx, number) => tx.order.update('a', { number }),
+      server: { check: () => false },
+    }),
     noise: mutation({ args: unchecked<number>(), apply: (tx, n) => tx.other.put({ id: 'x', value: `${n}`.repeat(900_000) }, { overwrite: true }) }),
   },
 });
@@ -129,6 +134,18 @@ describe('an offline undo that erases a number from the server', () => {
     await reconnect();
     expect(team.conflicts).toEqual([]);
     redo.undo();
+    await expectRestorable(team);
+  });
+
+  test('is found if the undo brings back the number of an update that the server rejects', async () => {
+    const { ann, team, reconnect } = await office();
+    team.mutate.add(null);
+    await reconnect();
+    ann.goOffline();
+    team.mutate.renumber(8);
+    team.mutate.remove(null).undo();
+    await reconnect();
+    team.conflicts.find(({ name }) => name === 'renumber')?.dismiss();
     await expectRestorable(team);
   });
 
