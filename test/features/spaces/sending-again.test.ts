@@ -63,6 +63,19 @@ describe.each([
 
     expect(home.conflicts).toMatchObject([{ args: { id: 'drill' }, changed: 'order' }]);
   });
+
+  test('makes an older one from another space a conflict if that is retried after it', async () => {
+    const { device, restore } = await begin({ kind });
+    const home = await device.open(homeId);
+    const other = await device.open('other');
+    await committed(shelve(other, 'saw', 'old'));
+    await committed(shelve(home, 'saw', 'new'));
+    await restore();
+    await sendAgain(home, 1);
+    await sendAgain(other, 1);
+
+    expect(other.conflicts).toMatchObject([{ args: { shelf: 'old' }, changed: 'order' }]);
+  });
 });
 
 test('the retry of a lost commit is listed if it replaces a newer edit of the same device', async () => {

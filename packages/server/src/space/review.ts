@@ -19,6 +19,7 @@ import type { Repeats } from './ledger/repeats.js';
 import { asClaimed } from './ledger/unproved-ids.js';
 import { NewWork } from './new-work.js';
 import { Overtaken, type Doubts, type Position } from './shown/overtaken.js';
+import { retryNote } from './shown/retry-notes.js';
 
 interface ReviewParts {
   readonly space: SpaceId;
@@ -211,7 +212,8 @@ export class Review {
     const reads = isFirstResult || seen.length === 0 ? undefined : given.reads;
     const rows = [...skipping, ...this.#recording(given.effects, { madeIn, seen, reads }, now)];
     if (remark !== undefined && remark !== 'same') rows.push(...this.#remarking(update, remark));
-    return adding(given, rows);
+    const call = { history: update.context.histories?.[space], madeAt: update.at };
+    return adding(adding(given, rows), retryNote(this.#parts.rows, call, now));
   }
 
   /**
@@ -275,10 +277,11 @@ export class Review {
   }
 
   /** Adds the records to what an update of another space, or a rewind, writes here. */
-  ofPart(effects: readonly Effect[], { made, madeIn }: Visit, now: number): readonly Effect[] {
+  ofPart(effects: readonly Effect[], visit: Visit, now: number): readonly Effect[] {
+    const { made, madeIn, editedRows } = visit;
     const places = placesIn(made?.lost);
     const use = { madeIn: made?.lost?.history ?? madeIn, seen: this.#behindGaps(places) };
-    return joined(effects, [
+    return joined(joined(effects, retryNote(this.#parts.rows, editedRows, now)), [
       ...this.#overtaken.skipping(this.#gaps(places), this.#parts.nextCsn(), now),
       ...this.#recording(effects, use, now),
     ]);

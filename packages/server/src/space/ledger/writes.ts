@@ -11,10 +11,8 @@ export interface Write {
   readonly csn: number;
   /** The update's `nameOfUpdate`, if it was made in this space. */
   readonly name?: number | undefined;
-  /** The update's time if it was made under another ID, as the retry of a lost commit was. */
-  readonly firstMadeAt?: number | undefined;
-  /** True if the update was made in another space, whose commit alone has its time. */
-  readonly isPart?: boolean | undefined;
+  /** The update's time, if it is the retry of a lost commit. */
+  readonly retryMadeAt?: number | undefined;
 }
 
 /** The commits of a space that are in memory, chosen or not. */

@@ -109,7 +109,7 @@ export class LostRows {
       const { birth, knownAfter } = rowWriters().birthOf(row);
       if (knownAfter > partedCsn && haveOthersWritten) return true;
       if (birth === undefined || birth.csn <= partedCsn) return false;
-      const mayBeSeen = birth.isRepeat || isOfDevice(profile, birth);
+      const mayBeSeen = birth.retryMadeAt !== undefined || isOfDevice(profile, birth);
       return !mayBeSeen || (birth.shownAt ?? Infinity) > seen.madeAt;
     })?.table;
   }
@@ -117,10 +117,8 @@ export class LostRows {
   /** True if these effects of a lost commit's retry may replace what a later update has written. */
   replacesNewerWork(seen: EditedRows | undefined, effects: readonly Effect[]): boolean {
     if (seen?.history !== LOST_HISTORY) return false;
-    const { partedCsn, profile, haveOthersWritten } = this.#sinceParting(seen);
-    // A device retries its lost commits in order, so its earlier parts are taken for retries.
-    const isNewer = (write: Write): boolean => (write.isPart
-      ? !isOfDevice(profile, write) : (write.firstMadeAt ?? Infinity) > seen.madeAt);
+    const { partedCsn, haveOthersWritten } = this.#sinceParting(seen);
+    const isNewer = ({ retryMadeAt = Infinity }: Write): boolean => retryMadeAt > seen.madeAt;
     return effects.filter(isOfApp).some((row) =>
       this.#parts.rowWriters().after(partedCsn, row)?.some(isNewer) ?? haveOthersWritten);
   }

@@ -3,9 +3,10 @@
  * of updates, and searching the commits for each of them would take quadratic time. So the commits
  * are indexed, but only once somebody asks, which most spaces never do.
  */
-import { nameOfUpdate, updateKey, type CommitEntry, type Effect } from '@oxbow/sdk/internal';
+import { nameOfUpdate, type Effect } from '@oxbow/sdk/internal';
 import { isAboutInserts } from '../ledger/corrections.js';
 import { addWrite, isOfApp, writerOf, type Commits, type Write } from '../ledger/writes.js';
+import { retryMadeAt } from './retry-notes.js';
 
 /** Beyond this, the index starts again with the commits that the log still has. */
 const ROWS_MAX = 131_072;
@@ -16,15 +17,6 @@ const nameOf = ({ table, key }: Pick<Effect, 'table' | 'key'>): string => `${tab
 interface Birth extends Write {
   /** The time of the update, if its author was surely shown the row under this key. */
   readonly shownAt: number | undefined;
-  /** True if the update repeats a commit that a restore has lost. */
-  readonly isRepeat: boolean;
-}
-
-/** Only the retry of a lost commit goes under the first ID of the update that it retries. */
-function repeatsLostCommit({ body }: CommitEntry): boolean {
-  const retried = body?.needs?.retries;
-  if (retried === undefined || body?.formerly === undefined) return false;
-  return updateKey(retried) === updateKey(body.formerly) && retried.at === body.at;
 }
 
 export class RowWriters {
@@ -92,18 +84,16 @@ export class RowWriters {
       if (replica === undefined) continue;
       const { csn, id, of, body, effects } = entry;
       const name = of ? undefined : body && nameOfUpdate(body.formerly ?? id, body.at);
-      const firstMadeAt = body?.formerly && body.at;
-      const write = { replica, csn, name, firstMadeAt, isPart: of !== undefined };
+      const write = { replica, csn, name, retryMadeAt: retryMadeAt(entry) };
       // Only the commit in an update's home says whether its inserts have got other keys.
       const shownAt = of || effects.some(isAboutInserts) ? undefined : body?.at;
-      const birth = { replica, csn, shownAt, isRepeat: repeatsLostCommit(entry) };
       for (const effect of effects.filter(isOfApp)) {
         const row = nameOf(effect);
         const writes = this.#rows.get(row);
         if (writes === undefined) this.#rows.set(row, [write]);
         else addWrite(writes, write);
         if (effect.row === null) this.#births.delete(row);
-        else if (!this.#births.has(row)) this.#births.set(row, birth);
+        else if (!this.#births.has(row)) this.#births.set(row, { ...write, shownAt });
       }
     }
   }
