@@ -1,6 +1,7 @@
 /** After a restore without a recovery, a user retries the lost commits without a silent loss. */
 import { defineApp, mutation, table, type Receipt, type Space } from '@oxbow/sdk';
 import { file } from '@oxbow/sdk/node';
+import { undoStack } from '@oxbow/sdk/undo';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import * as z from 'zod';
 import { PATIENT, Stage, type StageOptions } from '../../shared/stage/stage.js';
@@ -17,6 +18,12 @@ const appOf = (version: 1 | 2) => defineApp({
     add: define({
       args: z.object({ id: z.string(), ...(version === 2 && { serial: z.string().optional() }) }) as z.ZodType<{ id: string; serial?: string }>,
       apply: (tx, tool) => tx.tool.insert({ ...tool, shelf: '', movedAt: tx.now }),
+      inverse: ({ id }) => ({ name: 'remove', args: { id } }),
+    }),
+    remove: define({
+      args: z.object({ id: z.string() }),
+      apply: (tx, { id }) => tx.tool.delete(id),
+      inverse: ({ id }) => ({ name: 'add', args: { id } }),
     }),
     shelve: define({
       args: z.object({ space: z.string(), id: z.string(), shelf: z.string() }),
@@ -126,4 +133,17 @@ test("an older release doesn't retry a newer one's change without a part of its 
   await committed(plain?.retry() ?? expect.unreachable());
   expect(() => withSerial?.retry()).toThrow(expect.objectContaining({ code: 'app-outdated' }));
   expect(team.conflicts).toMatchObject([{ args: { serial: 'P-1' } }]);
+});
+
+test('the retry of an undo is no new step of an undo stack', async () => {
+  const { team, restore } = await begin();
+  const history = undoStack(team);
+  team.mutate.add({ id: 'awl' });
+  team.mutate.remove({ id: 'saw' });
+  await Promise.all(history.undo()?.receipts.map(committed) ?? []);
+  await restore();
+  await sendAgain(team, 3);
+  history.undo();
+
+  expect(team.query((tx) => tx.tool.all().map(({ id }) => id))).toEqual(['drill', 'saw']);
 });

@@ -426,7 +426,11 @@ export class Space<A extends AppDefinition> {
         closing.check();
         parts.replica.accept(id);
       },
-      retry: (id, args) => this.#write((now) => parts.replica.retry(id, args, now)),
+      retry: (id, args) => {
+        // An earlier retry may have replaced the update that this one undoes.
+        const { undoes } = parts.replica.insides.state.conflicts.get(id) ?? {};
+        return this.#write((now) => parts.replica.retry(id, args, now), undoes);
+      },
     });
     // reason: the record is of a mutation of the app, whose name tells the type of its arguments.
     const shown = conflict as ConflictOf<A>;

@@ -240,7 +240,7 @@ export class UndoStack<L = string> {
       return;
     }
     if (undoes !== undefined) {
-      // The app has called `receipt.undo()` itself, as for the button of a toast.
+      // The app has called `receipt.undo()` itself, as for a toast, or has retried an undo.
       return this.forget(space.id, [undoes]);
     }
     if (!hasInverse || (this.#open === undefined && this.#options.record === 'groups')) return;
