@@ -39,7 +39,7 @@ const bugs: readonly ListedBug[] = [
   {
     name: 'tabs-number-shared',
     what: 'a tab writes under the id of another tab that is still open',
-    breaks: 'an update that is reported as saved is on disk',
+    breaks: 'each tab keeps its own id',
     file: `${sdk}/features/tabs/machine/election.ts`,
     find: '    this.#tabNumber += 1;\n',
     put: '    this.#tabNumber += 1;\n    if (this.#tabNumber === 2) {\n      this.#tabNumber = 1;\n      return this.tabNumberHeld();\n    }\n',
