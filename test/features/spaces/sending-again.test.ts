@@ -25,6 +25,12 @@ const appOf = (version: 1 | 2) => defineApp({
       apply: (tx, { id }) => tx.tool.delete(id),
       inverse: ({ id }) => ({ name: 'add', args: { id } }),
     }),
+    clearShelf: define({
+      args: z.string(),
+      apply(tx, shelf) {
+        for (const tool of tx.tool.all()) if (tool.shelf === shelf) tx.tool.delete(tool.id);
+      },
+    }),
     shelve: define({
       args: z.object({ space: z.string(), id: z.string(), shelf: z.string() }),
       spaces: ({ space }) => [space],
@@ -75,8 +81,8 @@ describe.each([
     const { device, restore } = await begin({ kind });
     const home = await device.open(homeId);
     const other = await device.open('other');
-    await committed(shelve(other, 'saw', 'old'));
-    await committed(shelve(home, 'saw', 'new'));
+    // Both calls usually get the same time, and their commits the same date.
+    await Promise.all([shelve(other, 'saw', 'old'), shelve(home, 'saw', 'new')].map(committed));
     await restore();
     await sendAgain(home, 1);
     await sendAgain(other, 1);
@@ -96,6 +102,19 @@ test('the retry of a lost commit is listed if it replaces a newer edit of the sa
   await sendAgain(team, 1);
 
   expect(team.conflicts).toMatchObject([{ args: { shelf: 'old' }, changed: 'order' }]);
+});
+
+test('the retry of a lost commit is listed if later work of the same device has missed its rows', async () => {
+  const { device, team, restore } = await begin();
+  await committed(shelve(team, 'drill', 'broken'));
+  device.goOffline();
+  const clearing = team.mutate.clearShelf('broken');
+  await restore();
+  device.goOnline();
+  await committed(clearing);
+  await sendAgain(team, 1);
+
+  expect(team.conflicts).toMatchObject([{ name: 'shelve', changed: 'order' }]);
 });
 
 test('the retry of a lost commit has the same `tx.now`, even if another space has used that millisecond', async () => {

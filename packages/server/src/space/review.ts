@@ -19,7 +19,7 @@ import type { Repeats } from './ledger/repeats.js';
 import { asClaimed } from './ledger/unproved-ids.js';
 import { NewWork } from './new-work.js';
 import { Overtaken, type Doubts, type Position } from './shown/overtaken.js';
-import { retryNote } from './shown/retry-notes.js';
+import { lostCommitOf, retryNote } from './shown/retry-notes.js';
 
 interface ReviewParts {
   readonly space: SpaceId;
@@ -212,8 +212,8 @@ export class Review {
     const reads = isFirstResult || seen.length === 0 ? undefined : given.reads;
     const rows = [...skipping, ...this.#recording(given.effects, { madeIn, seen, reads }, now)];
     if (remark !== undefined && remark !== 'same') rows.push(...this.#remarking(update, remark));
-    const call = { history: update.context.histories?.[space], madeAt: update.at };
-    return adding(adding(given, rows), retryNote(this.#parts.rows, call, now));
+    const note = retryNote(this.#parts.rows, lostCommitOf(update, space), now);
+    return adding(adding(given, rows), note);
   }
 
   /**
@@ -281,7 +281,7 @@ export class Review {
     const { made, madeIn, editedRows } = visit;
     const places = placesIn(made?.lost);
     const use = { madeIn: made?.lost?.history ?? madeIn, seen: this.#behindGaps(places) };
-    return joined(joined(effects, retryNote(this.#parts.rows, editedRows, now)), [
+    return joined(joined(effects, retryNote(this.#parts.rows, editedRows?.retries, now)), [
       ...this.#overtaken.skipping(this.#gaps(places), this.#parts.nextCsn(), now),
       ...this.#recording(effects, use, now),
     ]);

@@ -88,6 +88,14 @@ export interface EditedRows {
   readonly replica: ReplicaId;
   /** See `Update.at`. */
   readonly madeAt: number;
+  /** Set if the update is a retry of this one. */
+  readonly retries?: LostCommit | undefined;
+}
+
+/** The home and the date of a commit that a restore has lost. */
+export interface LostCommit {
+  readonly home: SpaceId;
+  readonly at: number;
 }
 
 /** What a space must know of an update that uses it and has another home. */

@@ -68,9 +68,9 @@ export interface Context {
    */
   readonly seen?: readonly (UpdateId & Pick<Update, 'at' | 'formerly'>)[] | undefined;
   /**
-   * The commits that the author had seen and that a server has lost without a recovery, apart from
-   * those in its conflicts. Few of them come again, so nobody waits for them. It is empty in a
-   * retry that has only `seen` from the lost history. Commits leave it out.
+   * The commits that the author had seen and that a server has lost without a recovery. A retry
+   * leaves out those in its own conflicts. Few of them come again, so nobody waits for them. It is
+   * empty in a retry that has only `seen` from the lost history. Commits leave it out.
    */
   readonly lost?: VersionVector | undefined;
   /**

@@ -70,12 +70,11 @@ export class HistoryChange {
   }
 
   /** Notes in the pending updates what they follow, before they meet another history. */
-  preparePending(next: string, lostUpTo?: LostUpTo): void {
+  preparePending(next: string, lost: ReturnType<LostUpTo> = []): void {
     const state = this.#state;
     const { layers: { log }, space, history } = state;
     const last = lastToReturn(state, state.csn);
     const prior = priorAt(state, last);
-    const lost = lostUpTo?.(state.csn) ?? [];
     // Updates from a file have gone ahead of ours so far, but cannot in another history.
     const imported = new Map<ReplicaId, number>();
     for (const entry of log.entries) {
@@ -125,6 +124,17 @@ export class HistoryChange {
       const all = [...earlier.filter(isGone), ...firsts];
       return byReplica(highest(all.map(({ replica, seq }) => [replica, seq])));
     };
+  }
+
+  /** The first IDs of the `own` commits that `next` lacks, which the pending updates have seen. */
+  lostOwn(
+    next: string, lines: readonly LedgerLine[], own: readonly CommitEntry[],
+  ): ReturnType<LostUpTo> {
+    if (isRecoveringHistory(next)) return [];
+    const after = new Ledger(lines);
+    const gone = own.filter(({ id }) => id.seq > after.seqOf(id.replica));
+    const firstIds = gone.map(({ id, body }) => body?.formerly ?? id);
+    return byReplica(highest(firstIds.map(({ replica, seq }) => [replica, seq])));
   }
 
   /** Finds the own commits that the new history lacks. `before` is the `former` one's ledger. */

@@ -2,6 +2,7 @@
 import {
   isCoordination, isShownTable, profileOf, type CommitEntry, type Effect, type ReplicaId,
 } from '@oxbow/sdk/internal';
+import type { LostCommit } from '../../transactions/message.js';
 import { MIGRATION } from '../running/migrate.js';
 
 /** The last commit of one device among some commits. */
@@ -11,8 +12,8 @@ export interface Write {
   readonly csn: number;
   /** The update's `nameOfUpdate`, if it was made in this space. */
   readonly name?: number | undefined;
-  /** The update's time, if it is the retry of a lost commit. */
-  readonly retryMadeAt?: number | undefined;
+  /** Set if the update is a retry of this one. */
+  readonly retries?: LostCommit | undefined;
 }
 
 /** The commits of a space that are in memory, chosen or not. */

@@ -8,7 +8,7 @@
  * The same commits tell whether the retry of a lost update changes work that was done after it.
  */
 import {
-  hasHash, isRecoveringHistory, LOST_HISTORY, profileOf, rowHash, rowsReferredToBy, wasCommitted,
+  hasHash, isRecoveringHistory, profileOf, rowHash, rowsReferredToBy, wasCommitted,
   type AppDefinition, type CommitEntry, type Effect, type Reader, type ReadSet, type ReplicaId,
   type SpaceId, type Update,
 } from '@oxbow/sdk/internal';
@@ -17,6 +17,7 @@ import { importMarkOf, isImportOfGroup } from '../store/import-mark.js';
 import { begunMs, followsRestore, hasUndone } from '../ledger/history-ids.js';
 import type { LastWriters } from '../ledger/last-writers.js';
 import { isOfApp, isOfDevice, type Commits, type Write } from '../ledger/writes.js';
+import { lostCommitOf } from './retry-notes.js';
 import type { RowWriters } from './row-writers.js';
 
 /** Each device that returns asks about one date, with all of its updates. */
@@ -53,7 +54,8 @@ interface SinceParting {
  * rows and doesn't retry a lost commit.
  */
 export function editedRowsOf(
-  update: Update, space: SpaceId, run: Edits, app: AppDefinition,
+  update: Update, { home, space }: Record<'home' | 'space', SpaceId>, run: Edits,
+  app: AppDefinition,
 ): EditedRows | undefined {
   const { effects = [], reads } = run;
   const { histories, dates, spaces, was } = update.context;
@@ -70,9 +72,10 @@ export function editedRowsOf(
   const referredTo = rowsReferredToBy(effects, app).filter(wasRead);
   const rows = [...edited, ...referredTo].filter(({ table, key }) =>
     pending.length === 0 || !hasHash(pending, rowHash(space, table, key)));
-  if (rows.length === 0 && history !== LOST_HISTORY) return undefined;
+  const retries = lostCommitOf(update, home);
+  if (rows.length === 0 && retries === undefined) return undefined;
   return {
-    history, at, csn: spaces?.[space] ?? 0, replica: update.id.replica, madeAt: update.at,
+    history, at, csn: spaces?.[space] ?? 0, replica: update.id.replica, madeAt: update.at, retries,
     rows: rows.map(({ table, key }) => ({ table, key })),
   };
 }
@@ -109,16 +112,21 @@ export class LostRows {
       const { birth, knownAfter } = rowWriters().birthOf(row);
       if (knownAfter > partedCsn && haveOthersWritten) return true;
       if (birth === undefined || birth.csn <= partedCsn) return false;
-      const mayBeSeen = birth.retryMadeAt !== undefined || isOfDevice(profile, birth);
+      const mayBeSeen = birth.retries !== undefined || isOfDevice(profile, birth);
       return !mayBeSeen || (birth.shownAt ?? Infinity) > seen.madeAt;
     })?.table;
   }
 
   /** True if these effects of a lost commit's retry may replace what a later update has written. */
   replacesNewerWork(seen: EditedRows | undefined, effects: readonly Effect[]): boolean {
-    if (seen?.history !== LOST_HISTORY) return false;
-    const { partedCsn, haveOthersWritten } = this.#sinceParting(seen);
-    const isNewer = ({ retryMadeAt = Infinity }: Write): boolean => retryMadeAt > seen.madeAt;
+    if (seen?.retries === undefined) return false;
+    const { home, at } = seen.retries;
+    const { partedCsn, profile, haveOthersWritten } = this.#sinceParting(seen);
+    const isNewer = (write: Write): boolean => {
+      if (write.retries?.at !== at) return (write.retries?.at ?? Infinity) > at;
+      // Within one millisecond, only the order in a device's list of conflicts is known.
+      return write.retries.home !== home || !isOfDevice(profile, write);
+    };
     return effects.filter(isOfApp).some((row) =>
       this.#parts.rowWriters().after(partedCsn, row)?.some(isNewer) ?? haveOthersWritten);
   }

@@ -4,25 +4,27 @@
  */
 import {
   LOST_HISTORY, remembering, TRANSACTED_TABLE, type CommitEntry, type Effect, type Reader,
+  type SpaceId, type Update,
 } from '@oxbow/sdk/internal';
-
-interface Call {
-  /** The history that the update names for this space. */
-  readonly history: string | undefined;
-  readonly madeAt: number;
-}
+import type { LostCommit } from '../../transactions/message.js';
 
 /** Only the commit's effects are ever read, so all retries share one row. */
 const ID = '.used.retry';
 
-/** What the commit of an update adds to its effects. It is nothing for all but these retries. */
-export function retryNote(rows: Reader, call: Call | undefined, now: number): readonly Effect[] {
-  if (call?.history !== LOST_HISTORY) return [];
-  return remembering(rows, ID, now, { retryMadeAt: call.madeAt });
+/** Undefined unless the update retries a lost commit. */
+export function lostCommitOf({ context }: Update, home: SpaceId): LostCommit | undefined {
+  const at = context.dates?.[home];
+  return context.histories?.[home] === LOST_HISTORY && at !== undefined ? { home, at } : undefined;
 }
 
-/** The time of the lost update that this commit repeats. Undefined for any other commit. */
-export function retryMadeAt({ effects }: CommitEntry): number | undefined {
-  return effects.map(({ table, row }) => (table === TRANSACTED_TABLE ? row?.['retryMadeAt'] : null))
-    .find((madeAt) => typeof madeAt === 'number');
+/** What such a retry adds to its effects in each of its spaces. */
+export const retryNote = (
+  rows: Reader, lost: LostCommit | undefined, now: number,
+): readonly Effect[] => (lost === undefined ? [] : remembering(rows, ID, now, { lostAt: lost.at }));
+
+/** The lost commit that this commit of `space` repeats, if any. */
+export function repeatedBy({ effects, of }: CommitEntry, space: SpaceId): LostCommit | undefined {
+  const at = effects.map(({ table, row }) => (table === TRANSACTED_TABLE ? row?.['lostAt'] : null))
+    .find((date) => typeof date === 'number');
+  return at === undefined ? undefined : { home: of?.space ?? space, at };
 }

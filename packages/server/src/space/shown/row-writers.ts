@@ -3,10 +3,10 @@
  * of updates, and searching the commits for each of them would take quadratic time. So the commits
  * are indexed, but only once somebody asks, which most spaces never do.
  */
-import { nameOfUpdate, type Effect } from '@oxbow/sdk/internal';
+import { nameOfUpdate, type Effect, type SpaceId } from '@oxbow/sdk/internal';
 import { isAboutInserts } from '../ledger/corrections.js';
 import { addWrite, isOfApp, writerOf, type Commits, type Write } from '../ledger/writes.js';
-import { retryMadeAt } from './retry-notes.js';
+import { repeatedBy } from './retry-notes.js';
 
 /** Beyond this, the index starts again with the commits that the log still has. */
 const ROWS_MAX = 131_072;
@@ -20,6 +20,7 @@ interface Birth extends Write {
 }
 
 export class RowWriters {
+  readonly #space: SpaceId;
   readonly #commits: Commits;
   readonly #rows = new Map<string, Write[]>();
   readonly #births = new Map<string, Birth>();
@@ -30,7 +31,8 @@ export class RowWriters {
   #isWhole = false;
   #rowsMax = ROWS_MAX;
 
-  constructor(commits: Commits, csn: number) {
+  constructor(space: SpaceId, commits: Commits, csn: number) {
+    this.#space = space;
     this.#commits = commits;
     this.#from = csn;
     this.#to = csn;
@@ -84,7 +86,7 @@ export class RowWriters {
       if (replica === undefined) continue;
       const { csn, id, of, body, effects } = entry;
       const name = of ? undefined : body && nameOfUpdate(body.formerly ?? id, body.at);
-      const write = { replica, csn, name, retryMadeAt: retryMadeAt(entry) };
+      const write = { replica, csn, name, retries: repeatedBy(entry, this.#space) };
       // Only the commit in an update's home says whether its inserts have got other keys.
       const shownAt = of || effects.some(isAboutInserts) ? undefined : body?.at;
       for (const effect of effects.filter(isOfApp)) {

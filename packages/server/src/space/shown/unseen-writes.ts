@@ -64,7 +64,7 @@ export class UnseenWrites {
     this.lastWriters = new LastWriters(parts.commits, parts.stored);
     this.lostRows = new LostRows({
       ...parts, lastWriters: this.lastWriters,
-      rowWriters: () => (this.#rowWriters ??= new RowWriters(parts.commits, 0)),
+      rowWriters: () => (this.#rowWriters ??= new RowWriters(parts.space, parts.commits, 0)),
     });
   }
 
@@ -144,7 +144,8 @@ export class UnseenWrites {
         && (write.replica === undefined || write.replica !== sight.formerReplica)
         && (write.name === undefined || seen?.[3]?.includes(write.name) !== true);
       if (!this.lastWriters.list.some(isUnseen)) return false;
-      const writes = (this.#rowWriters ??= new RowWriters(commits, csn)).after(csn, put);
+      this.#rowWriters ??= new RowWriters(this.#parts.space, commits, csn);
+      const writes = this.#rowWriters.after(csn, put);
       if (writes !== undefined) return writes.some(isUnseen);
       if (present === undefined) return seen !== undefined;
       return seen === undefined || !replacesOnlyShown(put, present, seen);
