@@ -117,6 +117,17 @@ test('the retry of a lost commit is listed if later work of the same device has 
   expect(team.conflicts).toMatchObject([{ name: 'shelve', changed: 'order' }]);
 });
 
+test('the retry of a lost deletion is listed if its row is not back yet', async () => {
+  const { device, team, restore } = await begin();
+  const home = await device.open('home');
+  await committed(shelve(home, 'drill', 'broken'));
+  await committed(team.mutate.clearShelf('broken'));
+  await restore();
+  await sendAgain(team, 1);
+
+  expect(team.conflicts).toMatchObject([{ name: 'clearShelf', changed: 'result', effects: [] }]);
+});
+
 test('the retry of a lost commit has the same `tx.now`, even if another space has used that millisecond', async () => {
   const { device, team, restore } = await begin();
   const home = await device.open('home');

@@ -93,7 +93,8 @@ export function toldOf(
   const { csn, vector, aheadMs, spaces, dates, awaited, seen, lost, isUnsure, was } = context;
   const isPlain = (aheadMs ?? spaces ?? dates ?? awaited ?? lost ?? isUnsure ?? was) === undefined
     && (seen ?? context.histories ?? context.isExpendable ?? context.sawFailedRow) === undefined
-    && (context.replaced ?? context.overwrites ?? context.inserted) === undefined;
+    && (context.replaced ?? context.overwrites ?? context.inserted ?? context.lostResult)
+      === undefined;
   const mutation = app.definitions.get(name);
   const hasArgs = mutation !== undefined && mutation.spaces === undefined && isUnentitled !== true;
   if (hasArgs && isPlain) return update;

@@ -7,8 +7,8 @@
 import {
   byReplica, calledAt, hashOfRows, invariant, isCoordination, isOfKey, isRecoveringHistory,
   isSameOutcome, isShownTable, limits, OUTCOME_TABLE, remarkKey, wasCommittedIn, type AppDefinition,
-  type CommitEntry, type Effect, type Reader, type ReadSet, type Remark, type Row, type SpaceId,
-  type Standing, type Update, type UpdateId, type VersionVector,
+  type CommitEntry, type Effect, type FormerPlace, type Reader, type ReadSet, type Remark, type Row,
+  type SpaceId, type Standing, type Update, type UpdateId, type VersionVector,
 } from '@oxbow/sdk/internal';
 import type { Made, Visit } from '../transactions/message.js';
 import { instead, rejected, TOO_LATE, type Decision } from './decision.js';
@@ -203,7 +203,7 @@ export class Review {
       || this.#newWork?.isReplacedBy(madeIn, given.effects, now) === true
       || this.#overtaken.disturbs(this.#gapsOfEarlierLoss(update), given.effects, now)
       || this.#overtaken.disturbs(late, seemsNew ? blind : given.effects, now);
-    const result = this.resultOf(update, given);
+    const result = this.resultOf(update, given) ?? this.#resultOfRetry(update, given);
     const remark = result !== 'result' && isOutOfOrder ? 'order' : result;
     const seen = [...missing, ...this.#behindGaps(places)];
     // If the result is the first one, it did not depend on the missing updates. But a device keeps
@@ -250,8 +250,11 @@ export class Review {
   }
 
   /** Compares a recovered update with its lost commit. Returns undefined for any other update. */
-  resultOf(update: Update, decision: Decision<Named>): Remark | 'same' | undefined {
-    const { outcome, rows, csns = {}, at = 0 } = update.context.was ?? {};
+  resultOf(
+    update: Update, decision: Decision<Named>,
+    lost: Partial<FormerPlace> = update.context.was ?? {},
+  ): Remark | 'same' | undefined {
+    const { outcome, rows, csns = {}, at = 0 } = lost;
     if (outcome === undefined || decision.steps === undefined) return undefined;
     if (!isSameOutcome(outcome, decision.outcome)) return 'result';
     // Stored updates that end jobs with `workReturns` come back, and do nothing.
@@ -274,6 +277,13 @@ export class Review {
     const { space: home, recovered } = this.#parts;
     const isOutrun = Object.hasOwn(csns, home) && at < (recovered?.restoredAt ?? 0);
     return lacksHash || isOutrun || different.length > 0 ? 'unverified' : 'same';
+  }
+
+  /** The same for the retry of a lost commit. Any outcome but `applied` is a conflict anyway. */
+  #resultOfRetry(update: Update, decision: Decision<Named>): 'result' | undefined {
+    const lost = { outcome: decision.outcome, rows: update.context.lostResult };
+    const isApplied = decision.outcome.kind === 'applied';
+    return isApplied && this.resultOf(update, decision, lost) === 'result' ? 'result' : undefined;
   }
 
   /** Adds the records to what an update of another space, or a rewind, writes here. */

@@ -73,6 +73,8 @@ export interface Context {
    * empty in a retry that has only `seen` from the lost history. Commits leave it out.
    */
   readonly lost?: VersionVector | undefined;
+  /** In the retry of a lost commit, the `FormerPlace.rows` of that one. Commits leave it out. */
+  readonly lostResult?: Parts | undefined;
   /**
    * True if the sender cannot know whether `formerly` has a commit. In an update without
    * `formerly`, it says that about the update in `needs.retries`. Commits leave it out.

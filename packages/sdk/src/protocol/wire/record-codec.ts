@@ -392,6 +392,9 @@ function readContext(value: unknown, at: number): Context {
     context.seen = list(fields.seen, 'seen', limits.awaitedMax, readSeen);
   }
   if (fields.lost !== undefined) context.lost = vector(fields.lost, 'lost');
+  if (fields.lostResult !== undefined) {
+    context.lostResult = vector(fields.lostResult, 'lostResult', spaceId, 0);
+  }
   if (fields.isUnsure === true) context.isUnsure = true;
   if (fields.sawFailedRow === true) context.sawFailedRow = true;
   if (fields.isExpendable === true) context.isExpendable = true;

@@ -231,11 +231,11 @@ function contextAfter(
 ): Context {
   const { csn, aheadMs, spaces, dates, histories, seen, lost, was, sawFailedRow, isUnsure } =
     old.context;
-  const { replaced, overwrites } = old.context;
+  const { replaced, overwrites, lostResult } = old.context;
   const known = csn > 0 ? { [space]: csn, ...spaces } : spaces;
   return {
     ...context, awaited, seen, aheadMs, sawFailedRow, histories, spaces: known, dates, lost,
-    replaced, overwrites,
+    replaced, overwrites, lostResult,
     // Nobody has watched for a commit under the first id since the last reissue or export.
     ...((old.formerly ?? isUnsure ?? old.rescued) && { isUnsure: true }),
     ...(was && { was: { ...was, isLost: undefined, ...rest } }),

@@ -180,7 +180,7 @@ function recordOf(
     obstacles: [], refused: [], undoes: needs?.undoes, undone: needs?.undone,
     retries: needs?.retries, firstId,
     ...(body.app && { app: body.app }),
-    ...(context.aheadMs && { aheadMs: context.aheadMs }),
+    repeated: { aheadMs: context.aheadMs, lostResult: context.was?.rows },
     ...(lost.length > 0 && { lost: boundedLost(lost) }),
     ...(context.seen && { seen: context.seen }),
   };

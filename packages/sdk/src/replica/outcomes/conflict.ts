@@ -51,8 +51,8 @@ export interface ConflictRecord {
   readonly attempt: readonly Effect[];
   /** See `Update.app`. Older versions did not store it. */
   readonly app?: number | undefined;
-  /** For a lost commit, see `Context.aheadMs`. Its retry needs that to get the same `tx.now`. */
-  readonly aheadMs?: number | undefined;
+  /** What the retry of a lost commit needs for the same `tx.now`, and to compare its result. */
+  readonly repeated?: Pick<Context, 'aheadMs' | 'lostResult'> | undefined;
   /** What the server decided, and which rows the update has changed in the end. */
   readonly outcome: FinalOutcome;
   readonly effects: readonly Effect[];

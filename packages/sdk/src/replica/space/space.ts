@@ -343,7 +343,7 @@ export class SpaceReplica<A extends AppDefinition = AppDefinition> implements Ho
     const retries = { ...requestOf(record), ...(!isSame && { argsHash: hashOfRow({ again }) }) };
     const receipt = this.mutate(name, again, at, {
       formerly, lostAt: record.at, lostIn: record.changed ? undefined : LOST_HISTORY,
-      lostRows: formerly && record.lostRows, aheadMs: record.aheadMs,
+      lostRows: formerly && record.lostRows, repeated: record.repeated,
       follows: contextOfRetry(record, this.#state.context),
       undoes: undoes && undoneAgain(this.#state, this.#present(undoes), record.undone),
       retries: undoes ? undefined : retries,

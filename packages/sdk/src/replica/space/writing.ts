@@ -41,8 +41,8 @@ export interface Call {
   readonly lostAt?: number | undefined;
   /** Stands for the history of that commit. The server only needs to see that it is not its own. */
   readonly lostIn?: string | undefined;
-  /** The `Context.aheadMs` of that commit. */
-  readonly aheadMs?: number | undefined;
+  /** What the call takes over from that commit. */
+  readonly repeated?: Pick<Update['context'], 'aheadMs' | 'lostResult'> | undefined;
   /** What a retry adds to its context. See `contextOfRetry`. */
   readonly follows?: Partial<Update['context']>;
   readonly retries?: Needs['retries'];
@@ -105,7 +105,7 @@ export function checkedEntry<A extends AppDefinition>(
     context: state.context, name, version, args: copy, at: wholeMs(now),
   };
   if (formerly !== undefined) {
-    const context = { ...update.context, isUnsure: true, aheadMs: call.aheadMs };
+    const context = { ...update.context, ...call.repeated, isUnsure: true };
     const lost = { space: state.space, at: lostAt, history: lostIn };
     update = dated({ ...update, formerly, context }, lost);
   } else if (state.identity !== undefined) {
