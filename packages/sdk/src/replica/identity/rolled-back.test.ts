@@ -275,7 +275,7 @@ test('a waiting update keeps the number, date and history of the commit that its
   one.write();
   world.restore(1);
   expect(one.space.tentative.map(({ context }) => context))
-    .toEqual([{ csn: 1, vector: {}, awaited: {}, isUnsure: true, histories: { shelves: 'h' }, spaces: { shelves: csn }, dates: { shelves: at } }]);
+    .toEqual([{ csn: 1, vector: {}, awaited: {}, isUnsure: true, lost: { me: 3 }, histories: { shelves: 'h' }, spaces: { shelves: csn }, dates: { shelves: at } }]);
 });
 
 test('the repetition of a lost commit is as old as that commit', () => {
