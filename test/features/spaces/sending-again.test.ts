@@ -128,6 +128,17 @@ test('the retry of a lost deletion is listed if its row is not back yet', async 
   expect(team.conflicts).toMatchObject([{ name: 'clearShelf', changed: 'result', effects: [] }]);
 });
 
+test("the retry of a lost commit is listed if it changes newer work in a space that its device hasn't opened", async () => {
+  const { stage, team, restore } = await begin();
+  const home = await (await stage.device('ben')).open('home');
+  await committed(shelve(home, 'drill', 'old'));
+  await restore();
+  await committed(shelve(team, 'drill', 'new'));
+  await sendAgain(home, 1);
+
+  expect(home.conflicts).toMatchObject([{ args: { shelf: 'old' }, changed: 'order' }]);
+});
+
 test('the retry of a lost commit has the same `tx.now`, even if another space has used that millisecond', async () => {
   const { device, team, restore } = await begin();
   const home = await device.open('home');

@@ -60,7 +60,9 @@ export function editedRowsOf(
   const { effects = [], reads } = run;
   const { histories, dates, spaces, was } = update.context;
   const history = histories?.[space];
-  const at = dates?.[space];
+  const retries = lostCommitOf(update, home);
+  // A retry has no date for a space of which its device has no commit.
+  const at = dates?.[space] ?? retries?.at;
   // `Review` compares a commit that returns.
   if (history === undefined || at === undefined || wasCommitted(was)) return undefined;
   const pending = [...update.inserts ?? [], ...update.edits?.map(({ row }) => row) ?? []];
@@ -72,7 +74,6 @@ export function editedRowsOf(
   const referredTo = rowsReferredToBy(effects, app).filter(wasRead);
   const rows = [...edited, ...referredTo].filter(({ table, key }) =>
     pending.length === 0 || !hasHash(pending, rowHash(space, table, key)));
-  const retries = lostCommitOf(update, home);
   if (rows.length === 0 && retries === undefined) return undefined;
   return {
     history, at, csn: spaces?.[space] ?? 0, replica: update.id.replica, madeAt: update.at, retries,
