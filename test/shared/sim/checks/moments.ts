@@ -71,8 +71,12 @@ export class Moments {
   }
 
   check(present: Truths, orders: Orders, tally: Tally): void {
-    const reads = this.#history.operations().flatMap(({ client, output, askedAt, answeredAt }): Read[] =>
-      (output === undefined ? [] : [{ name: `the read of ${client} at ${askedAt}`, ...output, askedAt, answeredAt }]));
+    const reads = this.#history.operations().flatMap(({ client, output, askedAt, answeredAt }): Read[] => {
+      if (output === undefined) return [];
+      // A primary can't show the commits that its disk has confirmed and then lost.
+      const showsAllThatIsLeft = [...output.shown.values()].some(({ csn, history }) => csn === history.csnAfterPowerLoss);
+      return [{ name: `the read of ${client} at ${askedAt}`, ...output, askedAt: showsAllThatIsLeft ? -1 : askedAt, answeredAt }];
+    });
     const pasts: PastRead[] = [];
     for (const { client, input: atMs, output, answeredAt } of this.#pasts.operations()) {
       if (output === undefined) continue;
