@@ -60,7 +60,7 @@ function isInRun(topic: unknown, way: Way): boolean {
 }
 
 export function suite(way: Way, set: 'gate' | 'extended' | 'over HTTP' | 'one topic' = 'gate'): void {
-  const setOf = (name: string): typeof set => (way.topicsInGate?.includes(name) === false ? 'extended' : 'gate');
+  const setOf = (name: string): typeof set => (way.isInGate?.(name) === false ? 'extended' : 'gate');
   const isOverHttp = set === 'over HTTP';
   const isInSet = (name: string, topic: unknown): boolean => {
     if (set === 'one topic') return topic === transactions;

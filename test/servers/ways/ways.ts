@@ -18,22 +18,22 @@ export interface Way {
   readonly isQuick?: boolean;
   /** True: it also runs the topics that do not depend on the kind of server. */
   readonly hasAllTopics?: boolean;
-  /** The topics that the gate runs, if not all of them. The extended set runs the rest. */
-  readonly topicsInGate?: readonly string[];
+  /** Chooses the topics that the gate runs, if not all of them. The extended set runs the rest. */
+  readonly isInGate?: (topic: string) => boolean;
 }
 
-/**
- * The embedded ways differ most in the topics that restart nodes or read their disks. The gate runs
- * the slow ones among those (backups, damage, erasure, releases) on a single server and on
- * partitions.
- */
-const ON_DISKS = ['rewind', 'keep'];
+/** The embedded ways differ most in the topics that restart nodes or read their disks. */
+const readsDisks = (topic: string): boolean => ['rewind', 'keep'].includes(topic);
+
+/** With three nodes, these take longer than all others, so the gate runs them on one server. */
+const SLOW = ['backups', 'bytes', 'damage', 'erasure', 'releases', 'runaway', 'spaceLog'];
+const isFast = (topic: string): boolean => !SLOW.includes(topic);
 
 export const ways: readonly Way[] = [
   { name: 'a single server', nodes: 1, flags: [], copies: 1, isQuick: true, hasAllTopics: true },
-  { name: 'several processes', nodes: 1, flags: ['--processes', '2'], copies: 1, partitionedOver: 2, topicsInGate: ON_DISKS },
-  { name: 'a cluster', nodes: 3, flags: [], copies: 3, topicsInGate: ON_DISKS },
-  { name: 'partitions', nodes: 3, flags: ['--partitions'], copies: 3, partitionedOver: 3, hasAllTopics: true },
-  { name: 'PostgreSQL', nodes: 1, flags: [], copies: 1, database: 'directly', topicsInGate: [] },
-  { name: 'PgBouncer', nodes: 3, flags: [], copies: 1, database: 'through PgBouncer', hasAllTopics: true },
+  { name: 'several processes', nodes: 1, flags: ['--processes', '2'], copies: 1, partitionedOver: 2, isInGate: readsDisks },
+  { name: 'a cluster', nodes: 3, flags: [], copies: 3, isInGate: readsDisks },
+  { name: 'partitions', nodes: 3, flags: ['--partitions'], copies: 3, partitionedOver: 3, hasAllTopics: true, isInGate: isFast },
+  { name: 'PostgreSQL', nodes: 1, flags: [], copies: 1, database: 'directly', isInGate: () => false },
+  { name: 'PgBouncer', nodes: 3, flags: [], copies: 1, database: 'through PgBouncer', hasAllTopics: true, isInGate: isFast },
 ];
