@@ -31,7 +31,7 @@ test('a pending update names the lost commits that it saw before the rows were d
   expect(kept).toEqual([{ replica: 'other', seq: 1, user: null }]);
 });
 
-test('a pending update names a lost commit of its own device only if that gets no conflict', () => {
+test('a pending update names a lost commit of its own device, whether that gets a conflict or not', () => {
   const one = new OneSpace(app);
   const { replica } = one.space.insides.state.ids;
   const head = { csn: 1, at: 1, lamport: 1, pages: [] };
@@ -50,7 +50,7 @@ test('a pending update names a lost commit of its own device only if that gets n
   listing.mutate('put', { id: 'a' });
   listing.write();
   listing.space.receiveBase({ ...head, history: 'restored', ledger: [] });
-  expect(lostOf(listing)).toEqual([undefined]);
+  expect(lostOf(listing)).toEqual([{ [replica]: 1 }]);
 });
 
 test('a commit that is kept for a recovery names the lost commits that it saw', () => {
