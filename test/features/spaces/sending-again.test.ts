@@ -25,6 +25,14 @@ const appOf = (version: 1 | 2) => defineApp({
       apply: (tx, { id }) => tx.tool.delete(id),
       inverse: ({ id }) => ({ name: 'add', args: { id } }),
     }),
+    lend: define({
+      args: z.string(),
+      spaces: (space) => [space],
+      apply(tx, space) {
+        const { shelf = '' } = tx.in(space).tool.get('lent') ?? {};
+        tx.in(space).tool.put({ id: 'lent', shelf: `${shelf}+`, movedAt: tx.now });
+      },
+    }),
     clearShelf: define({
       args: z.string(),
       apply(tx, shelf) {
@@ -187,4 +195,16 @@ test('the retry of an undo is no new step of an undo stack', async () => {
   history.undo();
 
   expect(team.query((tx) => tx.tool.all().map(({ id }) => id))).toEqual(['drill', 'saw']);
+});
+
+test('a retry edits the row that an earlier one has made in another space', async () => {
+  const { device, team, restore } = await begin();
+  const home = await device.open('home');
+  await committed(home.mutate.lend('team'));
+  await committed(home.mutate.lend('team'));
+  await restore();
+  await sendAgain(home, 2);
+
+  expect(home.conflicts).toEqual([]);
+  expect(await team.read((tx) => tx.tool.get('lent')?.shelf)).toBe('++');
 });

@@ -1,4 +1,4 @@
-/** For one way or topic: `npx vitest run test/servers/ways/ways.long -t 'on partitions > damage'`. */
+/** For one topic: `npx vitest run test/servers/ways/ways.long -t 'on partitions > damage'`. */
 import { suite } from './suite.js';
 import { ways } from './ways.js';
 

@@ -113,6 +113,10 @@ export class LostRows {
       const { birth, knownAfter } = rowWriters().birthOf(row);
       if (knownAfter > partedCsn && haveOthersWritten) return true;
       if (birth === undefined || birth.csn <= partedCsn) return false;
+      // Only its home knows whether such a retry has got other keys, and then lists it.
+      if (birth.retries !== undefined && birth.retries.home !== this.#parts.space) {
+        return birth.retries.at > (seen.retries?.at ?? seen.at);
+      }
       const mayBeSeen = birth.retries !== undefined || isOfDevice(profile, birth);
       return !mayBeSeen || (birth.shownAt ?? Infinity) > seen.madeAt;
     })?.table;
